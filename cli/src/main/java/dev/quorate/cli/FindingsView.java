@@ -34,6 +34,7 @@ record FindingsView(Findings findings, String cluster, StoreOptions store, boole
         }
         findings.verdicts().forEach(verdict -> note(verdict, terminal));
         findings.problems().forEach(problem -> print(problem, terminal));
+        findings.awaited().forEach(hole -> terminal.note(awaited(hole)));
         if (!findings.ok()) {
             terminal.note(
                     store.completed(
@@ -45,6 +46,11 @@ record FindingsView(Findings findings, String cluster, StoreOptions store, boole
                                             "there is no good backup: if the cluster still serves, quorate backup now -c %s; else look for another copy of the store"
                                                     .formatted(cluster))));
         }
+    }
+
+    private String awaited(Hole hole) {
+        return "revisions %d to %d of lineage %s cannot be brought back yet: the archive has begun ahead of its snapshot; how far that is: quorate backup archive status -c %s"
+                .formatted(hole.first(), hole.last(), hole.lineage(), cluster);
     }
 
     private static String result(Verdict verdict) {
@@ -83,6 +89,7 @@ record FindingsView(Findings findings, String cluster, StoreOptions store, boole
         return Document.items(items)
                 .with("segments", findings.segments())
                 .with("bytes", findings.bytes())
+                .with("awaitedRevisions", lost(findings.awaited()))
                 .with("good", findings.good().map(Object::toString).orElse(null));
     }
 

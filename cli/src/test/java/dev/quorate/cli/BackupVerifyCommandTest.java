@@ -17,7 +17,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 
-/// What a look at a store leaves behind on this machine.
+/// What a look at a store takes from this machine's records, and leaves in them.
 class BackupVerifyCommandTest {
     @TempDir private Path directory;
     private Shell shell;
@@ -60,5 +60,19 @@ class BackupVerifyCommandTest {
         Files.writeString(identity, own);
         assertThat(look()).doesNotContain("not kept");
         assertThat(turn).exists();
+    }
+
+    @Test
+    void saysWhichRevisionsWaitForTheirSnapshot() throws Exception {
+        var spool = Files.createDirectories(directory.resolve("home/clusters/dev/spool"));
+        assertThat(look()).doesNotContain("cannot be brought back");
+
+        Files.writeString(spool.resolve("late-base"), "00000000000000c1-aa\n1\n1\ncompacted\n");
+
+        assertThat(look())
+                .contains(
+                        "revisions 2 to 2 of lineage 00000000000000c1-aa cannot be brought back"
+                                + " yet",
+                        "quorate backup archive status -c dev");
     }
 }

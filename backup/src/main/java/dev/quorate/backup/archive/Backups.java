@@ -288,6 +288,16 @@ public final class Backups {
                 Condition.IF_ABSENT);
     }
 
+    /// Proofs and drills that the holder of this key did not put where they are.
+    public List<Unreadable> strangeProofs(VerifyingKey trusted) throws IOException {
+        return new StrangeProofs(store, layout, trusted).in(layout.proofs());
+    }
+
+    /// The same, of one backup.
+    public List<Unreadable> strangeProofs(VerifyingKey trusted, Manifest of) throws IOException {
+        return new StrangeProofs(store, layout, trusted).in(layout.proofs(of.lineage(), of.id()));
+    }
+
     /// Whether there is such a backup now. A listing may be older than that.
     public boolean published(Manifest manifest) throws IOException {
         return store.find(layout.manifest(manifest.lineage(), manifest.id())).isPresent();
@@ -346,13 +356,7 @@ public final class Backups {
         store.delete(layout.manifest(manifest.lineage(), manifest.id()));
         store.delete(layout.data(manifest));
         var proofs = new ArrayList<ObjectKey>();
-        try (var objects =
-                store.list(
-                        layout.proofs()
-                                + manifest.lineage()
-                                + "/"
-                                + manifest.id().folder()
-                                + "/")) {
+        try (var objects = store.list(layout.proofs(manifest.lineage(), manifest.id()))) {
             objects.forEach(object -> proofs.add(object.key()));
         }
         for (var proof : proofs) {

@@ -21,7 +21,7 @@ import java.util.stream.Gatherers;
 
 /// Makes a catalogue out of two listings and the manifests that they show.
 final class CatalogueReader {
-    private static final int READS_AT_ONCE = 8;
+    static final int READS_AT_ONCE = 8;
 
     private final BackupStore store;
     private final Layout layout;
@@ -170,11 +170,6 @@ final class CatalogueReader {
                 || store.find(data).isPresent();
     }
 
-    /// Before levels stood in the names, all began alike.
-    private static boolean olderName(ObjectKey key) {
-        return key.text().contains("/verified-");
-    }
-
     private List<Proof> proofs(ProofNames names, Manifest manifest, Signing signing)
             throws IOException {
         // One may be the first of several rows, and is read once.
@@ -203,7 +198,7 @@ final class CatalogueReader {
                             && proof.id().equals(manifest.id())
                             && proof.lineage().equals(manifest.lineage())
                             && proof.stored().equals(manifest.stored())
-                            && (layout.proof(proof).equals(key) || olderName(key))
+                            && layout.isPlaceOf(proof, key)
                     ? Optional.of(proof)
                     : Optional.empty();
         } catch (DocumentException | UnreadableException | NoSuchFileException unusable) {

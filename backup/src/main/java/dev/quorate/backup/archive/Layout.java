@@ -37,6 +37,10 @@ record Layout(String cluster) {
         return cluster + "/proofs/";
     }
 
+    String proofs(LineageId lineage, BackupId id) {
+        return "%s%s/%s/".formatted(proofs(), lineage, id.folder());
+    }
+
     ObjectKey manifest(LineageId lineage, BackupId id) {
         return part(lineage, id, MANIFEST);
     }
@@ -54,12 +58,20 @@ record Layout(String cluster) {
     }
 
     ObjectKey proof(Proof proof) {
-        return key(
-                "proofs/%s/%s/%s-%s.json"
+        return proof(proof, proof.level().text());
+    }
+
+    /// Before levels stood in the names, all began alike.
+    boolean isPlaceOf(Proof proof, ObjectKey key) {
+        return key.equals(proof(proof)) || key.equals(proof(proof, "verified"));
+    }
+
+    private ObjectKey proof(Proof proof, String beginning) {
+        return new ObjectKey(
+                "%s%s-%s.json"
                         .formatted(
-                                proof.lineage(),
-                                proof.id().folder(),
-                                proof.level().text(),
+                                proofs(proof.lineage(), proof.id()),
+                                beginning,
                                 BackupId.stamp(proof.at())));
     }
 

@@ -1,6 +1,7 @@
 package dev.quorate.backup.capture;
 
 import dev.quorate.backup.archive.LineageId;
+import dev.quorate.manager.state.ClusterHome;
 import dev.quorate.manager.state.DurableFile;
 
 import java.io.IOException;
@@ -13,11 +14,23 @@ import java.util.Optional;
 
 /// A snapshot that is still to be taken for a chain which has begun without one. Whoever goes on
 /// with that chain after a crash takes it.
-record LateBase(Path file) {
+public final class LateBase {
+    private final Path file;
+
+    /// @param spool the archiver's directory
+    LateBase(Path spool) {
+        this.file = spool.resolve("late-base");
+    }
+
     /// @param kept the last revision before that can be brought back
     /// @param start of the chain
     /// @param reason why those between are missing
-    record Due(LineageId lineage, long kept, long start, String reason) {}
+    public record Due(LineageId lineage, long kept, long start, String reason) {}
+
+    /// Empty when the archive of this manager waits for none.
+    public static Optional<Due> due(ClusterHome home) throws IOException {
+        return new LateBase(SpoolState.directory(home)).due();
+    }
 
     Optional<Due> due() throws IOException {
         try {

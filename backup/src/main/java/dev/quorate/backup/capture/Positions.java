@@ -65,7 +65,7 @@ final class Positions {
         this.spool = spool;
         this.progress = progress;
         this.leftovers = new Leftovers(spool, setup.key().verifyingKey());
-        this.lateBase = new LateBase(setup.spool().resolve("late-base"));
+        this.lateBase = new LateBase(setup.spool());
     }
 
     /// Where an archiver that has just started goes on.

@@ -1,5 +1,6 @@
 package dev.quorate.backup.verify;
 
+import dev.quorate.backup.archive.Catalogue.Unreadable;
 import dev.quorate.backup.archive.RestoreWindow.Hole;
 
 import java.util.List;
@@ -12,5 +13,10 @@ import java.util.List;
 public record Finding(String object, String problem, List<Hole> affected) {
     public Finding {
         affected = List.copyOf(affected);
+    }
+
+    /// Of an object that nothing rests on.
+    static Finding of(Unreadable strange) {
+        return new Finding(strange.object().text(), strange.reason(), List.of());
     }
 }

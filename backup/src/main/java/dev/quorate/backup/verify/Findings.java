@@ -13,19 +13,19 @@ import java.util.Optional;
 /// @param segments how many segments of the log were looked at
 /// @param bytes of both
 /// @param problems of backups, segments and the store as a whole
-/// @param gaps that are known and have a reason
+/// @param awaited revisions that cannot be brought back before a snapshot is stored which is due
 /// @param good the newest backup that is what it should be, as far as anybody knows
 public record Findings(
         List<Verdict> verdicts,
         int segments,
         long bytes,
         List<Finding> problems,
-        List<Hole> gaps,
+        List<Hole> awaited,
         Optional<BackupId> good) {
     public Findings {
         verdicts = List.copyOf(verdicts);
         problems = List.copyOf(problems);
-        gaps = List.copyOf(gaps);
+        awaited = List.copyOf(awaited);
     }
 
     public boolean ok() {

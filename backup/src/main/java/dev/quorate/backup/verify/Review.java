@@ -16,6 +16,7 @@ import dev.quorate.backup.archive.RestoreWindow.Hole;
 import dev.quorate.backup.archive.Scratch;
 import dev.quorate.backup.archive.TransferListener;
 import dev.quorate.backup.capture.ChainKeys;
+import dev.quorate.backup.capture.LateBase;
 import dev.quorate.backup.capture.LatestBackup;
 import dev.quorate.backup.verify.Verifier.Verdict;
 import dev.quorate.certs.VerifyingKey;
@@ -57,15 +58,17 @@ public final class Review {
     /// @param home of a manager whose last backup went into this store; empty for others
     /// @param chains the key of the encrypted chain of a lineage, [ChainKey#NONE] for one who does
     ///   not continue it
+    /// @param lateBase the snapshot that its archive has begun ahead of, until that is stored
     public record Known(
             Highest highest,
             Optional<Path> turn,
             Optional<ClusterHome> home,
-            Function<LineageId, ChainKey> chains) {
+            Function<LineageId, ChainKey> chains,
+            Optional<LateBase.Due> lateBase) {
         public static final Known NOTHING = new Known(Highest.NONE, Optional.empty());
 
         public Known(Highest highest, Optional<Path> turn) {
-            this(highest, turn, Optional.empty(), _ -> ChainKey.NONE);
+            this(highest, turn, Optional.empty(), _ -> ChainKey.NONE, Optional.empty());
         }
 
         /// For one who keeps the turn among the records of the cluster, where it may write there.
@@ -83,7 +86,8 @@ public final class Review {
                                     home.directory().resolve("records").resolve("verified-segment"))
                             : Optional.empty(),
                     highest.backup().filter(_ -> !elsewhere).map(_ -> home),
-                    ChainKeys.known(home));
+                    ChainKeys.known(home),
+                    LateBase.due(home));
         }
     }
 
@@ -134,8 +138,9 @@ public final class Review {
         rememberDamaged(left.keySet(), entries, segments);
         rememberTurn(due, percent);
         problems.addAll(0, ofBackups(verdicts, catalogue, segments, window));
-        problems.addAll(new Whole(catalogue, segments, window, known, trusted).problems());
-        problems.addAll(ofCards());
+        var whole = new Whole(catalogue, segments, window, known, trusted);
+        problems.addAll(whole.problems());
+        problems.addAll(ofRecords());
         return new Findings(
                 verdicts,
                 entries.size(),
@@ -146,7 +151,7 @@ public final class Review {
                                 .sum()
                         + entries.stream().mapToLong(at -> at.segment().objectBytes()).sum(),
                 problems,
-                window.holes().stream().filter(hole -> !hole.reasons().isEmpty()).toList(),
+                whole.awaited(),
                 good(stored, verdicts));
     }
 
@@ -160,11 +165,14 @@ public final class Review {
                 List.of(
                         verifier.with(log, segments)
                                 .verify(backup.promised(), level, scratch, listener));
+        var problems = new ArrayList<>(ofBackups(verdicts, catalogue, segments, window));
+        backups.strangeProofs(trusted, backup.manifest())
+                .forEach(strange -> problems.add(Finding.of(strange)));
         return new Findings(
                 verdicts,
                 0,
                 backup.manifest().stored().bytes(),
-                ofBackups(verdicts, catalogue, segments, window),
+                problems,
                 List.of(),
                 good(stored, verdicts));
     }
@@ -353,16 +361,15 @@ public final class Review {
         return new Finding(Whole.place(wrong.lineage()), problem, window.lostIn(left, problem));
     }
 
-    /// Cards, and an escrow, that whoever may write to the store has put there.
-    private List<Finding> ofCards() throws IOException {
+    /// Cards, proofs and an escrow that whoever may write to the store has put there.
+    private List<Finding> ofRecords() throws IOException {
         var strange = new ArrayList<>(backups.lineages(trusted).strange());
+        strange.addAll(backups.strangeProofs(trusted));
         backups.strangeCard(trusted).ifPresent(strange::add);
         if (known.home().isPresent()) {
             backups.strangeEscrow(known.home().get()).ifPresent(strange::add);
         }
-        return strange.stream()
-                .map(card -> new Finding(card.object().text(), card.reason(), List.of()))
-                .toList();
+        return strange.stream().map(Finding::of).toList();
     }
 
     private Optional<BackupId> good(Catalogue stored, List<Verdict> verdicts) {

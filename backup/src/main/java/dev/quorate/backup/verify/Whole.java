@@ -23,10 +23,7 @@ record Whole(
         VerifyingKey trusted) {
     List<Finding> problems() {
         var problems = new ArrayList<Finding>();
-        backups.unreadable()
-                .forEach(object ->
-                        problems.add(
-                                new Finding(object.object().text(), object.reason(), List.of())));
+        backups.unreadable().forEach(object -> problems.add(Finding.of(object)));
         log.alarming()
                 .forEach(object ->
                         problems.add(
@@ -37,7 +34,7 @@ record Whole(
                                                 .map(window::lacking)
                                                 .orElse(List.of()))));
         window.holes().stream()
-                .filter(hole -> hole.reasons().isEmpty() && archivedBefore(hole))
+                .filter(hole -> hole.reasons().isEmpty() && archivedBefore(hole) && !awaited(hole))
                 .forEach(hole -> problems.add(missing(hole)));
         var cutOff = log.cutOff(known.chains());
         cutOff.stream()
@@ -52,6 +49,27 @@ record Whole(
                 .forEach(run -> problems.addAll(withoutSnapshot(run)));
         setBack(problems);
         return problems;
+    }
+
+    /// What the archive has gone on with ahead of its snapshot, and what lies before that.
+    List<Hole> awaited() {
+        return known.lateBase().stream()
+                .filter(due -> log.reached(due.lineage()) > due.kept())
+                .map(due ->
+                        new Hole(
+                                due.lineage(),
+                                due.kept() + 1,
+                                log.reached(due.lineage()),
+                                List.of(due.reason())))
+                .flatMap(hole -> window.lacking(hole).stream())
+                .toList();
+    }
+
+    /// Why it is missing is recorded together with that snapshot.
+    private boolean awaited(Hole hole) {
+        return known.lateBase()
+                .filter(due -> due.lineage().equals(hole.lineage()) && hole.first() > due.kept())
+                .isPresent();
     }
 
     /// Between snapshots from before there was an archive, nothing is missing.
@@ -109,7 +127,7 @@ record Whole(
             return List.of();
         }
         return window.lacking(revisions).stream()
-                .filter(hole -> !log.explains(hole))
+                .filter(hole -> !log.explains(hole) && !awaited(hole))
                 .map(hole ->
                         new Finding(
                                 place(hole.lineage()),

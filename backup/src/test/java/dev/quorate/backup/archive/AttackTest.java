@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.backup.capture.LateBase;
 import dev.quorate.backup.verify.Finding;
 import dev.quorate.backup.verify.Highest;
 import dev.quorate.backup.verify.Review.Known;
@@ -243,7 +244,12 @@ class AttackTest {
             var revision = sealed.snapshot(NOON).revision();
             var behind = sealed.segments(sealed.start(revision), 3);
             var known =
-                    new Known(Highest.NONE, Optional.empty(), Optional.empty(), _ -> sealing.key());
+                    new Known(
+                            Highest.NONE,
+                            Optional.empty(),
+                            Optional.empty(),
+                            _ -> sealing.key(),
+                            Optional.empty());
             assertThat(sealed.verify(known).ok()).isTrue();
             Files.delete(sealed.file(behind.getFirst()));
 
@@ -285,6 +291,30 @@ class AttackTest {
                     new Gap(StoredCluster.LINEAGE, 1, 80, Gap.RETENTION, NOON), compacted.key);
             assertThat(compacted.verify().problems()).isEmpty();
         }
+    }
+
+    @Test
+    void aSnapshotThatIsStillBeingTakenIsNotMissed() throws Exception {
+        long kept = segments.getLast().last();
+        long start = kept + 50;
+        stored.segments(stored.start(start), 1);
+        var due = new LateBase.Due(StoredCluster.LINEAGE, kept, start, "it was compacted");
+
+        var findings =
+                stored.verify(
+                        new Known(
+                                Highest.NONE,
+                                Optional.empty(),
+                                Optional.empty(),
+                                _ -> ChainKey.NONE,
+                                Optional.of(due)));
+
+        assertThat(findings.problems()).isEmpty();
+        assertThat(findings.awaited())
+                .singleElement()
+                .returns(kept + 1, RestoreWindow.Hole::first)
+                .returns(start + 10, RestoreWindow.Hole::last);
+        stored.expectNamed("missing, and nobody recorded why");
     }
 
     @Test

@@ -23,6 +23,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// What somebody can do who has a writer's credentials for the store and not the cluster's key, to
@@ -192,6 +193,33 @@ class PlantedRecordsTest {
     }
 
     @Test
+    void aPlantedProofIsNamedThoughANewerOneOfOursHidesIt() throws Exception {
+        stored.backups.record(proof(Level.SOUND, -3600), STRANGER);
+
+        stored.expectNamed(".json: it is signed by another key");
+
+        assertThat(stored.verify(stored.find(newest)).problems())
+                .singleElement()
+                .satisfies(problem -> assertThat(problem.object()).contains("/proofs/"));
+        assertThat(stored.verify(stored.find(good)).ok()).isTrue();
+        assertThat(stored.chosen()).contains(newest.id());
+    }
+
+    @Test
+    void aPlantedDrillIsNamed() throws Exception {
+        var file =
+                root.resolve("store/prod/proofs")
+                        .resolve(StoredCluster.LINEAGE.text())
+                        .resolve("drills/20260102T130000.000Z.json");
+
+        replace(file, SignedJson.write(Map.of("format", 1), STRANGER));
+        stored.expectNamed("drills/20260102T130000.000Z.json: it is signed by another key");
+
+        replace(file, new byte[] {1});
+        stored.expectNamed("drills/20260102T130000.000Z.json: it cannot be read");
+    }
+
+    @Test
     void aProofOfAnotherBackupOrUnderAnotherNameProvesNothing() throws Exception {
         stored.backups.record(proof(Level.TRUE, 10), stored.key);
         assertThat(level(newest)).isEqualTo(Level.TRUE);
@@ -211,6 +239,9 @@ class PlantedRecordsTest {
 
         assertThat(level(good)).isEqualTo(Level.SOUND);
         assertThat(level(newest)).isEqualTo(Level.TRUE);
+        assertThat(stored.verify().problems())
+                .hasSize(2)
+                .allSatisfy(problem -> assertThat(problem.problem()).contains("another's place"));
     }
 
     private Proof proof(Level level, long seconds) {
