@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 
-/// A lease that no key hangs on is in no change.
+/// No change tells that a lease was granted or revoked, nor for how long.
 class LeaseIT {
     @TempDir private Path root;
 
@@ -26,6 +26,22 @@ class LeaseIT {
             bench.etcdctl("lease", "revoke", Long.toHexString(revoked));
 
             awaitRestored(bench, Map.of(kept, 1800L));
+        }
+    }
+
+    @Test
+    void aLeaseThatWasGrantedAnewSinceTheSnapshotComesBackWithItsNewTime() throws Exception {
+        try (var bench = PointBench.start(root.resolve("home"), "3.6.16")) {
+            bench.grant(7, 900);
+            bench.change("put", "leader", "one", "--lease", "7");
+            bench.manager.done("backup", "now", "-c", "dev");
+            awaitRestored(bench, Map.of(7L, 900L));
+
+            bench.etcdctl("lease", "revoke", "7");
+            bench.grant(7, 1800);
+            bench.change("put", "leader", "another", "--lease", "7");
+
+            awaitRestored(bench, Map.of(7L, 1800L));
         }
     }
 

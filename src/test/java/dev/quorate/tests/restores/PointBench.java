@@ -27,6 +27,11 @@ import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.InProcess;
 import dev.quorate.tests.snapshots.RandomChanges;
 
+import io.etcd.jetcd.api.LeaseGrantRequest;
+import io.etcd.jetcd.api.LeaseGrpc;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NettyChannelBuilder;
+
 import org.jspecify.annotations.Nullable;
 
 import tools.jackson.databind.JsonNode;
@@ -170,7 +175,32 @@ final class PointBench implements AutoCloseable {
         return new Etcdctl(programs, Cluster.tls(of.pki())).run(endpoint(of), "", arguments);
     }
 
-    /// The same on another cluster of this manager.
+    /// Grants a lease under an id of the client's choice, which etcdctl cannot.
+    void grant(long lease, long seconds) throws IOException {
+        var tls = Cluster.tls(cluster.pki());
+        var channel =
+                NettyChannelBuilder.forTarget(endpoint(cluster).toString())
+                        .sslContext(
+                                GrpcSslContexts.forClient()
+                                        .trustManager(tls.authorities().toFile())
+                                        .keyManager(tls.certificate().toFile(), tls.key().toFile())
+                                        .build())
+                        .build();
+        try {
+            var _ =
+                    LeaseGrpc.newBlockingStub(channel)
+                            .withDeadlineAfter(DEADLINE)
+                            .leaseGrant(
+                                    LeaseGrantRequest.newBuilder()
+                                            .setID(lease)
+                                            .setTTL(seconds)
+                                            .build());
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    /// Runs etcdctl on another cluster of this manager.
     String etcdctlOf(String name, String... arguments) throws Exception {
         try (var other = open(manager.home(), name)) {
             return etcdctl(other, arguments);

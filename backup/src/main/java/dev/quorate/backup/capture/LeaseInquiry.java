@@ -13,13 +13,15 @@ import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -29,7 +31,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// nobody knows any more. The watch does not wait for that.
 ///
 /// A lease that no key hangs on is in no change, so now and then all of them are listed, which also
-/// tells which are gone.
+/// tells which are gone. A client may grant an id anew, for another time, and nothing tells of
+/// that: one that was gone, or was named again since, is asked about once more when a list has it.
 final class LeaseInquiry {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseInquiry.class);
     private static final int SEEN_MAX = 100_000;
@@ -49,21 +52,29 @@ final class LeaseInquiry {
     /// What came of lists. Nobody waits for it.
     private final BlockingQueue<LeaseGrant> found = new LinkedBlockingQueue<>();
 
-    private final Map<Long, Boolean> seen =
+    private final Map<Long, Answer> seen =
             Collections.synchronizedMap(
                     new LinkedHashMap<>(16, 0.75f, true) {
                         private static final long serialVersionUID = 1;
 
                         @Override
-                        protected boolean removeEldestEntry(Map.Entry<Long, Boolean> eldest) {
+                        protected boolean removeEldestEntry(Map.Entry<Long, Answer> eldest) {
                             return size() > SEEN_MAX;
                         }
                     });
 
     // Of the thread that asks.
     private final Queue<Long> listed = new ArrayDeque<>();
-    private final Set<Long> living = new HashSet<>();
+
+    /// With the seconds that were last told of each.
+    private final Map<Long, Long> living = new HashMap<>();
+
     private long listedNanos;
+
+    private enum Answer {
+        CURRENT,
+        DOUBTFUL
+    }
 
     LeaseInquiry(Changes changes, InstantSource clock, ArchiveSettings settings) {
         this.changes = changes;
@@ -74,7 +85,8 @@ final class LeaseInquiry {
 
     /// A change named a lease. By one thread only.
     void saw(long lease) {
-        if (lease != 0 && seen.put(lease, true) == null) {
+        if (lease != 0
+                && seen.merge(lease, Answer.CURRENT, (_, _) -> Answer.DOUBTFUL) == Answer.CURRENT) {
             open.incrementAndGet();
             if (!unasked.offer(lease)) {
                 // If it lives, the next list brings it up again.
@@ -122,14 +134,16 @@ final class LeaseInquiry {
     private void list(Endpoint endpoint) throws InterruptedException {
         try {
             var all = changes.leases(endpoint, settings.patience());
-            var gone = new HashSet<>(living);
+            var gone = new HashSet<>(living.keySet());
             gone.removeAll(all);
-            living.removeAll(gone);
+            living.keySet().removeAll(gone);
+            gone.forEach(seen::remove);
             gone.forEach(lease ->
                     found.add(new LeaseGrant(lease, OptionalLong.empty(), clock.instant())));
             listed.clear();
             all.stream()
-                    .filter(lease -> !seen.containsKey(lease))
+                    .filter(lease -> seen.get(lease) != Answer.CURRENT)
+                    .sorted(Comparator.comparing(living::containsKey))
                     .limit(LISTED_MAX)
                     .forEach(listed::add);
         } catch (EtcdException unanswered) {
@@ -139,9 +153,10 @@ final class LeaseInquiry {
 
     private void askOfList(Connection connection, long lease) throws InterruptedException {
         // A change may have named it meanwhile.
-        if (seen.put(lease, true) == null) {
+        if (seen.put(lease, Answer.CURRENT) != Answer.CURRENT) {
+            var told = living.get(lease);
             var grant = ask(connection, lease);
-            if (grant.seconds().isPresent()) {
+            if (grant.seconds().isPresent() && !Objects.equals(told, living.get(lease))) {
                 found.add(grant);
             }
         }
@@ -152,7 +167,9 @@ final class LeaseInquiry {
         try {
             seconds = changes.grantedSeconds(connection.endpoint(), lease, settings.patience());
             if (seconds.isPresent()) {
-                living.add(lease);
+                living.put(lease, seconds.getAsLong());
+            } else {
+                seen.put(lease, Answer.DOUBTFUL);
             }
         } catch (EtcdException unanswered) {
             // If it lives, the next list brings it up again.

@@ -32,12 +32,11 @@ final class LiveLeases implements AutoCloseable {
         }
     }
 
-    /// The leases that a file has no record of, in the order in which etcd stores them.
-    ///
-    /// @param others that live without a key
-    long[] missingIn(StateReader file, long[] others) throws SnapshotException {
+    /// The leases that a file has no record of, or one from before they were granted anew; in the
+    /// order in which etcd stores them.
+    long[] missingIn(StateReader file, LeaseTtls known) throws SnapshotException {
         try (var missing = new LongTable()) {
-            for (long lease : others) {
+            for (long lease : known.living().toArray()) {
                 missing.put(spread(lease), lease);
             }
             leaseOfKey.forEach((_, lease) -> {
@@ -45,7 +44,12 @@ final class LiveLeases implements AutoCloseable {
                     missing.put(spread(lease), lease);
                 }
             });
-            file.forEachLease(lease -> missing.replace(spread(lease.id()), 0));
+            file.forEachLease(lease -> {
+                long recorded = lease.ttlSeconds();
+                if (known.grantedSeconds(lease.id()).orElse(recorded) == recorded) {
+                    missing.replace(spread(lease.id()), 0);
+                }
+            });
             var ids = new Ids();
             missing.forEach((_, lease) -> ids.add(lease));
             return ids.sorted();

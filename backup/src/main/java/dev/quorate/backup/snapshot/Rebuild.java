@@ -16,7 +16,7 @@ import java.nio.file.Path;
 /// @param compactRevision where to compact; 0 for nowhere
 /// @param tombstoneRule of the etcd that will serve the file
 /// @param bumpRevisions how far the revision is moved on at the end; 0 for not at all
-/// @param leaseTtls for leases that the base has no record of
+/// @param leaseTtls for leases that the base has no record of, or one with another time
 /// @param defaultTtlSeconds for those that `leaseTtls` does not know either
 /// @param alarmsDropped whether alarms are left behind; a NOSPACE alarm blocks writes for ever
 /// @param pageBytes a power of two from 1024 to 65536; 0 for the base's

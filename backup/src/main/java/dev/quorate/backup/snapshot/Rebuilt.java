@@ -11,7 +11,7 @@ import java.util.List;
 /// @param hashKv what a member answers at these two
 /// @param report on the file as it was read back, trailer included; it tells the revisions after a
 ///   bump
-/// @param leasesAdded number of records made for leases that the base does not know
+/// @param leasesAdded number of records made for leases that the base does not know as they are
 /// @param leasesAssumed those of them whose time to live nobody knew, at most a thousand
 public record Rebuilt(
         Path file,

@@ -115,9 +115,7 @@ final class RebuiltDatabase {
             case BucketName.LEASE -> {
                 var plan = source.plan();
                 var known = plan.leaseTtls();
-                var missing =
-                        live.missingIn(
-                                base.stateReader(base.pageSet(arena)), known.living().toArray());
+                var missing = live.missingIn(base.stateReader(base.pageSet(arena)), known);
                 yield new LeaseRecords(missing, known, plan.defaultTtlSeconds());
             }
             default -> Collections.emptyIterator();

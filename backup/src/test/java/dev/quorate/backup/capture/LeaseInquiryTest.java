@@ -77,7 +77,7 @@ class LeaseInquiryTest {
     }
 
     @Test
-    void asksOnceAboutALeaseThatIsBothNamedAndListed() throws Exception {
+    void tellsOnceOfALeaseThatIsBothNamedAndListed() throws Exception {
         etcd.grant(7, 60);
         inquiry.saw(7);
         assertThat(next()).containsExactly(granted(7, 60));
@@ -85,7 +85,33 @@ class LeaseInquiryTest {
         inquiry.saw(7);
         etcd.grant(8, 90);
         assertThat(next()).containsExactly(granted(8, 90));
-        assertThat(etcd.asked()).containsExactly(7L, 8L);
+
+        etcd.grant(9, 30);
+        assertThat(next()).containsExactly(granted(9, 30));
+        assertThat(etcd.asked()).as("of those that no change names").containsOnlyOnce(8L, 9L);
+    }
+
+    @Test
+    void tellsOfALeaseThatComesBackAfterItWasGone() throws Exception {
+        etcd.grant(7, 60);
+        assertThat(next()).containsExactly(granted(7, 60));
+        etcd.revoke(7);
+        assertThat(next()).containsExactly(gone(7));
+
+        etcd.grant(7, 90);
+
+        assertThat(next()).containsExactly(granted(7, 90));
+    }
+
+    @Test
+    void tellsOfALeaseThatWasGrantedAnewBetweenTwoListsWhenAChangeNamesIt() throws Exception {
+        etcd.grant(7, 60);
+        assertThat(next()).containsExactly(granted(7, 60));
+
+        etcd.grant(7, 90);
+        inquiry.saw(7);
+
+        assertThat(next()).containsExactly(granted(7, 90));
     }
 
     @Test

@@ -199,7 +199,7 @@ final class RebuildContentTest {
                 new LeaseTtls() {
                     @Override
                     public OptionalLong grantedSeconds(long lease) {
-                        return OptionalLong.of(60);
+                        return OptionalLong.of(lease == 7 ? 9 : 60);
                     }
 
                     @Override
@@ -222,6 +222,23 @@ final class RebuildContentTest {
                     .containsExactlyInAnyOrderEntriesOf(
                             Map.of(7L, 9L, -5L, 60L, 100L, 60L, 300L, 60L));
             assertThat(rebuilt.leasesAdded()).isEqualTo(3);
+        }
+    }
+
+    @Test
+    void aLeaseThatWasGrantedAnewSinceTheBaseHasItsNewTime() throws Exception {
+        var builder =
+                SnapshotBuilder.small()
+                        .record("lease", SnapshotBuilder.bigEndian(7), new byte[] {8, 7, 16, 9}, 0);
+        try (var file = SnapshotFile.open(builder.build().write(directory))) {
+            var rebuilt =
+                    write(
+                            Rebuild.from(file)
+                                    .events(new ListedEvents(List.of(put(16, "a", 7))))
+                                    .upTo(16)
+                                    .leases(_ -> OptionalLong.of(60), 77));
+
+            assertThat(leases(rebuilt)).isEqualTo(Map.of(7L, 60L));
         }
     }
 

@@ -3,6 +3,7 @@ package dev.quorate.restore.rebuild;
 import dev.quorate.backup.archive.LeaseGrant;
 import dev.quorate.backup.snapshot.LeaseTtls;
 
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -12,11 +13,11 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.LongStream;
 
-/// What the archive says of leases. Those live of which its last word is not that they were gone;
-/// one that went unnoticed runs out in the restored cluster as it did before.
+/// What the archive says of leases. Those live that did at a moment, or were found after it; one
+/// whose end went unnoticed runs out in the restored cluster as it did before.
 ///
 /// @param seconds for which they were granted, by id
-/// @param alive at the end of what was read
+/// @param alive at that moment, or soon after
 public record ArchivedLeases(Map<Long, Long> seconds, Set<Long> alive) implements LeaseTtls {
     static final ArchivedLeases NONE = new ArchivedLeases(Map.of(), Set.of());
 
@@ -26,12 +27,16 @@ public record ArchivedLeases(Map<Long, Long> seconds, Set<Long> alive) implement
     }
 
     /// @param said in any order: two archivers may have asked at once
-    static ArchivedLeases of(List<LeaseGrant> said) {
+    /// @param moment that is restored; a segment also tells what became of leases after it
+    static ArchivedLeases of(List<LeaseGrant> said, Instant moment) {
         var seconds = new HashMap<Long, Long>();
         var alive = new HashSet<Long>();
         said.stream()
                 .sorted(Comparator.comparing(LeaseGrant::askedAt))
                 .forEach(grant -> {
+                    if (grant.askedAt().isAfter(moment) && alive.contains(grant.lease())) {
+                        return;
+                    }
                     if (grant.seconds().isPresent()) {
                         seconds.put(grant.lease(), grant.seconds().getAsLong());
                         alive.add(grant.lease());

@@ -45,7 +45,9 @@ record Changes(
                 return new Changes(
                         route,
                         Optional.of(spool),
-                        archive.leases().orElseGet(() -> ArchivedLeases.of(cursor.leases())),
+                        archive.leases()
+                                .orElseGet(
+                                        () -> ArchivedLeases.of(cursor.leases(), spool.received())),
                         marks(route, cursor));
             } catch (OperatorException ends) {
                 if (cursor.unusable().isEmpty()) {

@@ -23,6 +23,7 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileChannel.MapMode;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
 import java.util.Set;
 
 /// The changes of a log, brought onto this machine: the engine reads them more than once, and a
@@ -40,10 +41,12 @@ public final class EventSpool implements Events, AutoCloseable {
 
     private final Arena arena;
     private final MemorySegment content;
+    private final Instant received;
 
-    private EventSpool(Arena arena, MemorySegment content) {
+    private EventSpool(Arena arena, MemorySegment content, Instant received) {
         this.arena = arena;
         this.content = content;
+        this.received = received;
     }
 
     /// Takes all changes up to a revision, and leaves the cursor where its segment ends, so that it
@@ -62,6 +65,7 @@ public final class EventSpool implements Events, AutoCloseable {
                     new DataOutputStream(
                             new BufferedOutputStream(
                                     Channels.newOutputStream(channel), BUFFER_BYTES));
+            var received = Instant.EPOCH;
             while (cursor.revision() < upTo && cursor.nextRevision()) {
                 for (int sub = 0; cursor.nextEvent(); sub++) {
                     out.writeLong(cursor.revision());
@@ -70,6 +74,7 @@ public final class EventSpool implements Events, AutoCloseable {
                     out.writeInt(cursor.keyValue().length);
                     out.write(cursor.keyValue());
                 }
+                received = cursor.notAfter();
             }
             if (cursor.revision() < upTo) {
                 throw ends(cursor, lineage, upTo);
@@ -77,7 +82,8 @@ public final class EventSpool implements Events, AutoCloseable {
             cursor.finishSegment();
             out.flush();
             var arena = Arena.ofShared();
-            return new EventSpool(arena, channel.map(MapMode.READ_ONLY, 0, channel.size(), arena));
+            return new EventSpool(
+                    arena, channel.map(MapMode.READ_ONLY, 0, channel.size(), arena), received);
         }
     }
 
@@ -96,6 +102,11 @@ public final class EventSpool implements Events, AutoCloseable {
                 "Nothing was placed.",
                 "take the last revision before it: --to-revision %s@%d"
                         .formatted(lineage, cursor.revision()));
+    }
+
+    /// When the archive had the last of them.
+    Instant received() {
+        return received;
     }
 
     @Override

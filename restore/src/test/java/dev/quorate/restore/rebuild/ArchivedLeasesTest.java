@@ -27,10 +27,40 @@ class ArchivedLeasesTest {
                                 said(3, OptionalLong.empty(), 1),
                                 said(2, OptionalLong.of(90), 4),
                                 said(4, OptionalLong.empty(), 2),
-                                said(4, OptionalLong.of(30), 3)));
+                                said(4, OptionalLong.of(30), 3)),
+                        NOON.plusSeconds(3600));
 
         assertThat(leases.living()).containsExactlyInAnyOrder(1L, 4L);
         assertThat(leases.grantedSeconds(2)).as("for a key of before").hasValue(90);
         assertThat(leases.grantedSeconds(3)).isEmpty();
+    }
+
+    @Test
+    void whatBecameOfALeaseAfterTheMomentDoesNotCount() {
+        var leases =
+                ArchivedLeases.of(
+                        List.of(
+                                said(1, OptionalLong.of(60), -1),
+                                said(1, OptionalLong.empty(), 1),
+                                said(1, OptionalLong.of(90), 2)),
+                        NOON);
+
+        assertThat(leases.living()).containsExactly(1L);
+        assertThat(leases.grantedSeconds(1)).hasValue(60);
+    }
+
+    /// It is asked about after the change that names it.
+    @Test
+    void ofALeaseThatWasGoneBeforeTheMomentTheFirstWordAfterItCounts() {
+        var leases =
+                ArchivedLeases.of(
+                        List.of(
+                                said(1, OptionalLong.of(60), -2),
+                                said(1, OptionalLong.empty(), -1),
+                                said(1, OptionalLong.of(90), 1),
+                                said(1, OptionalLong.of(30), 2)),
+                        NOON);
+
+        assertThat(leases.grantedSeconds(1)).hasValue(90);
     }
 }
