@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 
 /// Finds the last deletion of a key that is kept, from the newest stretch of the history to the
@@ -56,18 +57,13 @@ record DeleteSearch(Holdings holdings, LogSearch log, BaseSearch bases) {
                             .filter(of -> of.lineage().equals(lineage))
                             .findFirst();
             // One in which nothing was written since it began has no chapter either.
-            var answer =
-                    chapter.isEmpty() && holdings.usable(lineage).isEmpty()
-                            ? Optional.<Answer>of(closed(lineage))
-                            : new Walk(
-                                            lineage,
-                                            key,
-                                            until,
-                                            chapter.map(Timeline.Chapter::snapshots)
-                                                    .orElse(List.of()))
-                                    .back(
-                                            chapter.map(Timeline.Chapter::stretches)
-                                                    .orElse(List.of()));
+            if (chapter.isEmpty()) {
+                if (holdings.usable(lineage).isEmpty()) {
+                    return Optional.of(closed(lineage));
+                }
+                continue;
+            }
+            var answer = new Walk(chapter.get(), key, until).back();
             if (answer.isPresent()) {
                 return answer;
             }
@@ -99,27 +95,25 @@ record DeleteSearch(Holdings holdings, LogSearch log, BaseSearch bases) {
 
     /// Back through one lineage.
     private final class Walk {
+        private final Timeline.Chapter chapter;
         private final LineageId lineage;
         private final byte[] key;
         private final Instant until;
         private final List<Manifest> snapshots;
 
-        /// Those by which times can be told.
-        private final List<Manifest> timely;
-
         /// Several stretches may be told by one snapshot, which can be large.
         private final Map<BackupId, List<Life>> read = new HashMap<>();
 
-        Walk(LineageId lineage, byte[] key, Instant until, List<Manifest> timely) {
-            this.lineage = lineage;
+        Walk(Timeline.Chapter chapter, byte[] key, Instant until) {
+            this.chapter = chapter;
+            this.lineage = chapter.lineage();
             this.key = key;
             this.until = until;
-            this.timely = timely;
             this.snapshots = holdings.usable(lineage).stream().map(Backup::manifest).toList();
         }
 
-        Optional<Answer> back(List<Stretch> stretches) throws IOException, InterruptedException {
-            for (var stretch : stretches.reversed()) {
+        Optional<Answer> back() throws IOException, InterruptedException {
+            for (var stretch : chapter.stretches().reversed()) {
                 if (stretch.notBefore().isAfter(until)) {
                     continue;
                 }
@@ -172,46 +166,29 @@ record DeleteSearch(Holdings holdings, LogSearch log, BaseSearch bases) {
         private Optional<Answer> inHistory(Stretch stretch, List<Life> lives) {
             for (var life : lives.reversed()) {
                 long revision = life.deleted().orElse(0);
-                if (revision < stretch.first()
-                        || revision > stretch.last()
-                        || notBefore(revision, stretch).isAfter(until)) {
+                if (revision < stretch.first() || revision > stretch.last()) {
                     continue;
                 }
-                return Optional.of(
-                        notAfter(revision, stretch).isAfter(until)
-                                ? untimed(
-                                        new Moment(
-                                                revision,
-                                                notBefore(revision, stretch),
-                                                notAfter(revision, stretch)))
-                                : new Deletion(lineage, revision, Optional.empty()));
+                var made = made(revision, stretch);
+                if (!made.notBefore().isAfter(until)) {
+                    return Optional.of(
+                            made.notAfter().isAfter(until)
+                                    ? untimed(made)
+                                    : new Deletion(lineage, revision, Optional.empty()));
+                }
             }
             return Optional.empty();
         }
 
-        /// A snapshot that has not got so far was taken earlier.
-        private Instant notBefore(long revision, Stretch stretch) {
-            return Stream.concat(
-                            Stream.of(stretch.notBefore()),
-                            timely.stream()
-                                    .filter(snapshot -> snapshot.revision() < revision)
-                                    .map(Manifest::takenAt))
-                    .max(Comparator.naturalOrder())
-                    .orElseThrow();
-        }
-
-        private Instant notAfter(long revision, Stretch stretch) {
-            return Stream.of(
-                            Stream.of(stretch.notAfter()),
-                            timely.stream()
-                                    .filter(snapshot -> snapshot.revision() >= revision)
-                                    .map(Manifest::takenAt),
-                            holdings.segments(lineage).stream()
-                                    .filter(entry -> entry.last() >= revision)
-                                    .map(entry -> entry.segment().notAfter()))
-                    .flatMap(times -> times)
-                    .min(Comparator.naturalOrder())
-                    .orElseThrow();
+        /// A later change may have been archived before the next snapshot was taken.
+        private Moment made(long revision, Stretch stretch) {
+            var made = chapter.made(revision, stretch);
+            var notAfter =
+                    holdings.segments(lineage).stream()
+                            .filter(entry -> entry.last() >= revision)
+                            .map(entry -> entry.segment().notAfter())
+                            .reduce(made.notAfter(), BinaryOperator.minBy(Instant::compareTo));
+            return new Moment(revision, made.notBefore(), notAfter);
         }
 
         private Untold untimed(Moment deleted) {
