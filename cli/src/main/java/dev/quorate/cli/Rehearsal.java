@@ -32,7 +32,7 @@ record Rehearsal(BackupScope scope, Archive archive, RestorePlan plan) {
         // A drill is held to find what is damaged, not to get round it.
         return new Rehearsal(
                 scope,
-                sources.archive().withoutOthers(),
+                sources.archive(wanted).withoutOthers(),
                 new RestorePlan(
                         choice, new Shape(Bump.beyond(sources.highestRevision()), false, version)));
     }

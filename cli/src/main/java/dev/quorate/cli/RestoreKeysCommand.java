@@ -114,7 +114,7 @@ final class RestoreKeysCommand implements Callable<Integer> {
             var scratch = sources.scratch();
             scratch.require(choice.route().rawBytes());
             try (var materials =
-                    Materials.fetch(sources.archive(), choice.route(), scratch, progress)) {
+                    Materials.fetch(sources.archive(wanted), choice.route(), scratch, progress)) {
                 var _ = RebuiltStore.compare(materials);
                 var kept = new KeptKeys(materials.rebuild(), keys.scope());
                 progress.close();

@@ -3,9 +3,9 @@ package dev.quorate.cli;
 import dev.quorate.backup.archive.TransferListener;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.RestoreRates;
+import dev.quorate.restore.choose.Choice;
 import dev.quorate.restore.choose.Outcome;
 import dev.quorate.restore.choose.RestoreTarget;
-import dev.quorate.restore.choose.Route;
 import dev.quorate.restore.rebuild.Insight;
 import dev.quorate.restore.rebuild.Materials;
 
@@ -87,7 +87,7 @@ final class RestorePlanCommand implements Callable<Integer> {
                     var inside = Optional.<Insight>empty();
                     if (unseen.isEmpty()) {
                         try (var progress = terminal.progress();
-                                var materials = fetch(route, scope, sources, progress)) {
+                                var materials = fetch(choice, scope, sources, progress)) {
                             inside = Optional.of(Insight.of(materials));
                             plan =
                                     new RestorePlan(
@@ -116,12 +116,13 @@ final class RestorePlanCommand implements Callable<Integer> {
     }
 
     private static Materials fetch(
-            Route route, BackupScope scope, RestoreSources sources, TransferListener listener)
+            Choice choice, BackupScope scope, RestoreSources sources, TransferListener listener)
             throws IOException, InterruptedException {
+        var route = choice.route();
         scope.backups().requireOpenable(route.base().manifest());
         var scratch = sources.scratch();
         scratch.require(route.rawBytes());
-        return Materials.fetch(sources.archive(), route, scratch, listener);
+        return Materials.fetch(sources.archive(choice.target()), route, scratch, listener);
     }
 
     /// @param members of the new cluster; 0 for a file

@@ -149,7 +149,10 @@ final class RestoreRunCommand implements Callable<Integer> {
                 var _ = terminal.resumable();
                 var progress = terminal.progress()) {
             var report =
-                    new Restorer(sources.archive(), plan, session.environment().clock())
+                    new Restorer(
+                                    sources.archive(plan.choice().target()),
+                                    plan,
+                                    session.environment().clock())
                             .run(
                                     cluster,
                                     binaries,
@@ -354,7 +357,10 @@ final class RestoreRunCommand implements Callable<Integer> {
         try {
             var made = beside.file();
             var result =
-                    new Rebuilding(sources.archive(), plan, session.environment().clock())
+                    new Rebuilding(
+                                    sources.archive(plan.choice().target()),
+                                    plan,
+                                    session.environment().clock())
                             .to(made, sources.scratch(), beside, progress);
             Files.move(made, target);
             return result;

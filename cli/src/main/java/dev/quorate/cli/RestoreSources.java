@@ -23,6 +23,7 @@ import dev.quorate.restore.choose.Chooser;
 import dev.quorate.restore.choose.Holdings;
 import dev.quorate.restore.choose.Live;
 import dev.quorate.restore.choose.LogSearch;
+import dev.quorate.restore.choose.RestoreTarget;
 import dev.quorate.restore.choose.Trust;
 import dev.quorate.restore.rebuild.Archive;
 
@@ -64,6 +65,8 @@ final class RestoreSources implements BaseSearch {
 
     static RestoreSources of(BackupScope scope, Trust trust, InstantSource clock)
             throws IOException, InterruptedException {
+        // Before the store is read: an archiver that runs gets farther meanwhile.
+        var highest = scope.highest();
         var backups = scope.catalogue();
         Optional<VerifyingKey> key = trust.key(backups);
         var log = key.map(scope::log);
@@ -74,7 +77,7 @@ final class RestoreSources implements BaseSearch {
         var live = live(scope, clock);
         return new RestoreSources(
                 scope,
-                new Holdings(backups, segments, key, scope.highest(), waiting(scope, live)),
+                new Holdings(backups, segments, key, highest, waiting(scope, live)),
                 log,
                 live);
     }
@@ -119,10 +122,17 @@ final class RestoreSources implements BaseSearch {
         return new Chooser(holdings, new LogSearch(this::read), this, live);
     }
 
+    /// Who names a snapshot means that one: another has its keys, but not its users and roles.
+    ///
     /// @throws OperatorException when nobody vouches for anything in it
-    Archive archive() {
+    Archive archive(RestoreTarget target) {
         return new Archive(
-                scope.backups(), log.orElseGet(scope::log), holdings.log(), Optional.of(holdings));
+                scope.backups(),
+                log.orElseGet(scope::log),
+                holdings.log(),
+                target instanceof RestoreTarget.Snapshot
+                        ? Optional.empty()
+                        : Optional.of(holdings));
     }
 
     /// Made when it is first needed: a question creates nothing.

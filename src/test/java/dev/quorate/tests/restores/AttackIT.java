@@ -10,7 +10,6 @@ import dev.quorate.tests.fixture.InProcess;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,7 +35,6 @@ import java.util.TreeMap;
 ///
 /// The store has a snapshot at revision 2, another at 4, and a segment for each of the revisions 2
 /// to 5.
-@Tag("full")
 class AttackIT {
     private static final String VERSION = "3.6.16";
     private static final SigningKey STRANGER = SigningKey.create();
@@ -172,6 +170,12 @@ class AttackIT {
                 });
         expectTruth("--to-snapshot", found.path("good").asString());
         return found;
+    }
+
+    private static void expectOfferedInsteadOfTheLatest(long revision) throws Exception {
+        restore(bench.manager, "--latest")
+                .expectRefusal(13, "the newest moment is gone", "--to-revision " + revision);
+        assertThat(expectTruth("--to-revision", "" + revision)).isEqualTo(revision);
     }
 
     private static Path snapshot(String id) throws IOException {
@@ -325,7 +329,7 @@ class AttackIT {
         replace(segment(store, last), Files.readAllBytes(segment(strangers, last)));
 
         expectNamed(segment(store, last).getFileName().toString(), "");
-        assertThat(expectTruth("--latest")).isEqualTo(last - 1);
+        expectOfferedInsteadOfTheLatest(last - 1);
         restore(bench.manager, "--to-revision", "" + last)
                 .expectRefusal(
                         13,
@@ -338,7 +342,7 @@ class AttackIT {
         replace(segment(store, last), Files.readAllBytes(segment(store, last - 1)));
 
         expectNamed(segment(store, last).getFileName().toString(), "");
-        assertThat(expectTruth("--latest")).isEqualTo(last - 1);
+        expectOfferedInsteadOfTheLatest(last - 1);
     }
 
     @Test
@@ -376,22 +380,9 @@ class AttackIT {
         Files.delete(segment(store, last));
         Files.delete(segment(store, last - 1));
 
-        var plan =
-                bench.manager
-                        .done(
-                                "restore",
-                                "plan",
-                                "-c",
-                                "dev",
-                                "--latest",
-                                "--to-file",
-                                "x.db",
-                                "-o",
-                                "json")
-                        .json();
-
-        assertThat(plan.path("target").path("revision").asLong()).isEqualTo(last - 2);
-        assertThat(plan.path("caveats").toString()).contains("the store was set back");
+        expectOfferedInsteadOfTheLatest(last - 2);
+        assertThat(restore(bench.manager, "--to-revision", "" + (last - 2)).err())
+                .contains("the store was set back");
         expectNamed(newer, "set back");
         expectNamed("log/", "set back");
     }
@@ -435,6 +426,7 @@ class AttackIT {
                 .satisfies(item ->
                         assertThat(item.path("verification").path("level").asString())
                                 .isNotIn("damaged", "drilled"));
+        expectNamed("drilled-20990102T030405.678Z.json", "signed by another key");
     }
 
     @Test

@@ -47,7 +47,7 @@ public record Chooser(Holdings holdings, LogSearch log, BaseSearch bases, Option
         new BackupChoice(holdings).requireAny();
         return switch (target) {
             case RestoreTarget.Snapshot _ -> throw new IllegalStateException("chosen above");
-            case RestoreTarget.Latest _ -> take(target, latest());
+            case RestoreTarget.Latest _ -> latest(target);
             case RestoreTarget.Revision revision -> revision(revision);
             case RestoreTarget.Time time -> time(time);
             case RestoreTarget.BeforeDelete deleted -> beforeDelete(deleted);
@@ -108,9 +108,40 @@ public record Chooser(Holdings holdings, LogSearch log, BaseSearch bases, Option
                 "see what is kept: quorate backup window -c " + holdings.backups().cluster());
     }
 
-    private Resolved latest() {
+    /// Whoever can delete in the store must not decide what passes for the newest moment.
+    private Outcome latest(RestoreTarget target) throws IOException {
         var newest = holdings.newestRange().orElseThrow();
-        return new Resolved(newest.lineage(), newest.last(), Optional.empty(), List.of());
+        var taken = takenAwayAfter(newest);
+        if (taken.isEmpty()) {
+            return take(
+                    target,
+                    new Resolved(newest.lineage(), newest.last(), Optional.empty(), List.of()));
+        }
+        return new Unreachable(
+                Failure.MISMATCH,
+                "STORE_SET_BACK",
+                "the newest moment is gone: this manager had stored %s, and the store leads to revision %,d at most; it was set back, or objects were deleted"
+                        .formatted(taken.get(), newest.last()),
+                holdings,
+                Optional.of(
+                        new NearestPoint(
+                                newest.lineage(), newest.last(), Optional.of(newest.until()))),
+                Optional.empty());
+    }
+
+    /// What the store had beyond the newest that it has now, in words.
+    private Optional<String> takenAwayAfter(Range newest) {
+        return holdings.missingChanges()
+                .filter(mark ->
+                        mark.lineage().equals(newest.lineage())
+                                ? mark.revision() > newest.last()
+                                : !holdings.lineages().contains(mark.lineage()))
+                .map(mark ->
+                        "revision %,d of lineage %s".formatted(mark.revision(), mark.lineage()))
+                .or(() ->
+                        holdings.missingBackup()
+                                .filter(id -> id.revision() > newest.last())
+                                .map(id -> "backup " + id));
     }
 
     private Outcome revision(RestoreTarget.Revision target) throws IOException {

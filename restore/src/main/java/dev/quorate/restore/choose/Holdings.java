@@ -1,6 +1,7 @@
 package dev.quorate.restore.choose;
 
 import dev.quorate.backup.archive.Backup;
+import dev.quorate.backup.archive.BackupId;
 import dev.quorate.backup.archive.Catalogue;
 import dev.quorate.backup.archive.Level;
 import dev.quorate.backup.archive.LineageId;
@@ -137,6 +138,20 @@ public record Holdings(
                         log.segments().stream().mapToLong(Entry::last))
                 .max()
                 .orElse(0);
+    }
+
+    /// The last backup that this manager took, if the store does not have it.
+    Optional<BackupId> missingBackup() {
+        return highest.backup()
+                .filter(id ->
+                        backups.backups().stream()
+                                .noneMatch(backup ->
+                                        backup.id().equals(id) && signedByTrusted(backup)));
+    }
+
+    /// How far this manager had brought the archive, if the store does not have it so far.
+    Optional<Highest.Archived> missingChanges() {
+        return highest.archived().filter(mark -> log.reached(mark.lineage()) < mark.revision());
     }
 
     /// The range whose last revision is the newest moment of all lineages.

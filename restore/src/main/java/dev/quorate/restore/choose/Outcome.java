@@ -10,7 +10,8 @@ import java.util.Optional;
 public sealed interface Outcome {
     record Chosen(Choice choice) implements Outcome {}
 
-    /// @param failure [Failure#MISMATCH] where something else lies in the place of what is needed
+    /// @param failure [Failure#MISMATCH] where what is needed was taken away, or something else
+    ///   lies in its place
     /// @param code stable, in capitals
     /// @param problem why not, in a sentence
     /// @param holdings in which it was looked for

@@ -42,21 +42,13 @@ final class RouteCaveats {
     }
 
     private static void setBack(Holdings holdings, Route route, List<String> caveats) {
-        holdings.highest()
-                .backup()
-                .filter(id ->
-                        holdings.backups().backups().stream()
-                                .noneMatch(backup ->
-                                        backup.id().equals(id) && holdings.signedByTrusted(backup)))
+        holdings.missingBackup()
                 .ifPresent(id ->
                         caveats.add(
                                 "This manager took backup %s, and the store does not have it: the store was set back, or it was deleted."
                                         .formatted(id)));
-        holdings.highest()
-                .archived()
-                .filter(mark ->
-                        mark.lineage().equals(route.lineage())
-                                && holdings.log().reached(mark.lineage()) < mark.revision())
+        holdings.missingChanges()
+                .filter(mark -> mark.lineage().equals(route.lineage()))
                 .ifPresent(mark ->
                         caveats.add(
                                 "The archive had come to revision %,d, and the store has it up to %,d: the store was set back, or segments were deleted."

@@ -204,19 +204,42 @@ class ChooserTest {
 
     /// Nothing in what is left tells of it.
     @Test
-    void saysThatTheNewestBackupWasTakenAway() throws Exception {
+    void whatIsLeftWhenTheNewestBackupWasTakenAwayIsOfferedAndNotTakenForTheLatest()
+            throws Exception {
         var older = backup(1, by(OURS));
         var newest = backup(2, by(OURS));
         var highest = new Highest(Optional.of(newest.id()), Optional.empty());
 
-        var without = among(ours(), highest, older).choose(new RestoreTarget.Latest()).orThrow();
+        var refusal = refusal(among(ours(), highest, older), new RestoreTarget.Latest());
+        var without =
+                among(ours(), highest, older).choose(new RestoreTarget.Revision(100)).orThrow();
         var with =
                 among(ours(), highest, older, newest).choose(new RestoreTarget.Latest()).orThrow();
 
+        assertThat(refusal.failure()).isEqualTo(Failure.MISMATCH);
+        assertThat(refusal.problem()).contains(newest.id().toString(), "set back");
+        assertThat(refusal.remedy()).contains("--to-revision 100");
         assertThat(without.caveats())
                 .anySatisfy(text ->
                         assertThat(text).contains(newest.id().toString(), "does not have it"));
         assertThat(with.caveats()).noneMatch(text -> text.contains("does not have it"));
+    }
+
+    @Test
+    void theLatestIsRefusedWhereArchivedChangesAreGoneThatNoSnapshotHas() throws Exception {
+        var backup = backup(1, by(OURS));
+        var latest = new RestoreTarget.Latest();
+        var later = new LineageId("00000000000000c1-bb");
+
+        assertThat(refusal(among(ours(), archived(LINEAGE, 101), backup), latest).code())
+                .isEqualTo("STORE_SET_BACK");
+        assertThat(refusal(among(ours(), archived(later, 7), backup), latest).problem())
+                .contains("revision 7 of lineage " + later);
+        assertThat(chosen(among(ours(), archived(LINEAGE, 100), backup), latest)).isEqualTo(backup);
+    }
+
+    private static Highest archived(LineageId lineage, long revision) {
+        return new Highest(Optional.empty(), Optional.of(new Highest.Archived(lineage, revision)));
     }
 
     /// The store is a copy of it, and was not complete when it took its place.
