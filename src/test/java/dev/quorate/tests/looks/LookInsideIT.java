@@ -11,6 +11,7 @@ import tools.jackson.databind.JsonNode;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 
 /// What a person sees of the past of a cluster, by command: keys that were deleted, and compacted
@@ -21,6 +22,7 @@ class LookInsideIT {
     @TempDir private static Path root;
     private static Watched watched;
     private static long beforeTheBurst;
+    private static Instant beforeTheDeletions;
     private static JsonNode backup;
 
     @BeforeAll
@@ -36,6 +38,8 @@ class LookInsideIT {
         var lease = watched.etcdctl("lease", "grant", "3600").split(" ")[1];
         watched.etcdctl("put", "leased", "y", "--lease=" + lease);
         beforeTheBurst = keys.put("/registry/configmaps/shop/a", value("kept"));
+        watched.awaitArchived(beforeTheBurst);
+        beforeTheDeletions = Instant.now();
         watched.etcdctl("del", "/registry/pods/", "--prefix");
         keys.delete("/registry/secrets/shop/stripe");
         long last = keys.put("/registry/configmaps/shop/b", value("later"));
@@ -82,6 +86,36 @@ class LookInsideIT {
         assertThat(put.path("version").asLong()).isEqualTo(2);
         assertThat(put.path("timed").asBoolean()).isTrue();
         assertThat(items(log).getLast().path("revision").asLong()).isEqualTo(beforeTheBurst + 2);
+    }
+
+    @Test
+    void tellsOnlyWhatHappenedBetweenTwoTimes() {
+        assertThat(changesOfTheSecret("--since", beforeTheDeletions.toString()))
+                .containsExactly("delete");
+        assertThat(changesOfTheSecret("--until", "now-1h")).isEmpty();
+        assertThat(changesOfTheSecret("--until", Instant.now().toString()))
+                .containsExactly("create", "put", "delete");
+    }
+
+    private static List<String> changesOfTheSecret(String limit, String time) {
+        var log =
+                watched.quorate
+                        .done(
+                                "backup",
+                                "log",
+                                "-c",
+                                Watched.NAME,
+                                "--key",
+                                "/registry/secrets/shop/stripe",
+                                limit,
+                                time,
+                                "-o",
+                                "json")
+                        .json();
+        return items(log).stream()
+                .map(item -> item.path("op").asString())
+                .filter(op -> !op.equals("lineage"))
+                .toList();
     }
 
     @Test

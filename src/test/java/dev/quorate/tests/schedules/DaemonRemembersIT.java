@@ -9,6 +9,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -119,6 +120,28 @@ class DaemonRemembersIT {
         Awaitility.await("all metrics of the page, and no other")
                 .atMost(Duration.ofSeconds(30))
                 .untilAsserted(() -> assertThat(Scheduled.metrics(port)).isEqualTo(documented));
+    }
+
+    @Test
+    @Tag("full")
+    void encryptedBackupsAreDrilledByADaemonThatHasAnIdentity(@TempDir Path keys) throws Exception {
+        var scheduled = Scheduled.create(quorate, "sealed", "0 * * * *");
+        var identity = scheduled.encrypt(keys);
+        scheduled.drills("*/10 * * * * ?");
+        var without = scheduled.daemon();
+        scheduled.awaitArchived("one");
+        Awaitility.await("a drill that is not held")
+                .atMost(Duration.ofMinutes(2))
+                .until(() -> scheduled.runs("drill").toString().contains("has no identity"));
+        Scheduled.signal(without.pid(), "TERM");
+        assertThat(without.await().exitCode()).isZero();
+        assertThat(scheduled.runsDone("drill")).isEmpty();
+
+        quorate.begin("daemon", "run", "--listen", "off", "--identity", identity.toString());
+        scheduled.awaitRuns("drill", 1);
+
+        assertThat(scheduled.runsDone("drill").getFirst().path("note").asString())
+                .startsWith("passed: revision 2, 1 keys equal");
     }
 
     @Test

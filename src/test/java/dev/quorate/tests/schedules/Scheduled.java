@@ -32,6 +32,7 @@ import java.util.stream.StreamSupport;
 record Scheduled(Quorate quorate, ManagedCluster cluster) {
     private static final Duration DEADLINE = Duration.ofMinutes(2);
     private static final Pattern TYPE = Pattern.compile("(?m)^# TYPE (\\w+) ");
+    private static final Pattern RECIPIENT = Pattern.compile("age1\\w+");
     private static final Pattern CREATED_AT = Pattern.compile("\"createdAt\"\\s*:\\s*\"[^\"]+\"");
 
     /// @param cron of its snapshots
@@ -53,6 +54,25 @@ record Scheduled(Quorate quorate, ManagedCluster cluster) {
         var file = cluster.directory().resolve("cluster.yaml");
         Files.writeString(
                 file, Files.readString(file) + "  drills:\n    cron: \"%s\"\n".formatted(cron));
+    }
+
+    /// Has its backups encrypted from now on.
+    ///
+    /// @return the file of the identity that reads them
+    Path encrypt(Path directory) throws IOException, InterruptedException {
+        var identity = directory.resolve("identity");
+        assertThat(new ProcessBuilder("age-keygen", "-o", identity.toString()).start().waitFor())
+                .isZero();
+        var recipient = RECIPIENT.matcher(Files.readString(identity)).results().findFirst();
+        var file = cluster.directory().resolve("cluster.yaml");
+        Files.writeString(
+                file,
+                Files.readString(file)
+                        .replace(
+                                "  backup:\n",
+                                "  backup:\n    encryption: {recipients: [%s]}\n"
+                                        .formatted(recipient.orElseThrow().group())));
+        return identity;
     }
 
     RunningCommand daemon() throws IOException {
@@ -126,8 +146,12 @@ record Scheduled(Quorate quorate, ManagedCluster cluster) {
         return runsDone("snapshot");
     }
 
+    List<JsonNode> runs(String schedule) {
+        return schedule(schedule).path("runs").valueStream().toList();
+    }
+
     List<JsonNode> runsDone(String schedule) {
-        return StreamSupport.stream(schedule(schedule).path("runs").spliterator(), false)
+        return runs(schedule).stream()
                 .filter(run -> run.path("result").asString().equals("done"))
                 .toList();
     }

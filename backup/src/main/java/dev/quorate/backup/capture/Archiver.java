@@ -51,7 +51,7 @@ public final class Archiver {
 
     /// A member that leaves out a revision may have a reason that passes; all of them, again and
     /// again, have not.
-    private static final int HOLES_MAX = 6;
+    static final int HOLES_MAX = 6;
 
     /// The data of one member may be damaged, so another has to tell the same of the cluster.
     static final int WITNESSES = 2;

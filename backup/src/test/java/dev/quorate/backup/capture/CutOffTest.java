@@ -1,11 +1,13 @@
 package dev.quorate.backup.capture;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import dev.quorate.backup.archive.Backups;
 import dev.quorate.backup.archive.ChangeLog;
 import dev.quorate.backup.archive.Gap;
 import dev.quorate.backup.archive.LineageId;
+import dev.quorate.backup.archive.LogCatalogue.Run;
 import dev.quorate.backup.capture.Bases.Base;
 import dev.quorate.backup.seal.Recipients;
 import dev.quorate.backup.store.BackupStore;
@@ -36,6 +38,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -152,6 +155,66 @@ class CutOffTest {
                 .singleElement()
                 .returns(11L, Gap::first)
                 .returns(49L, Gap::last);
+    }
+
+    @Test
+    void aRevisionThatAWatchLeavesOutIsAskedForAgain() throws Exception {
+        revision = 13;
+        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH));
+        watches.add(only(11, 13));
+        watches.add(only(12, 13));
+
+        archiver.archive();
+        publishAll();
+
+        assertThat(watchedFrom).containsExactly(11L, 12L);
+        assertThat(log.catalogue().runs())
+                .singleElement()
+                .returns(11L, Run::first)
+                .returns(13L, Run::last);
+        assertThat(log.catalogue().gaps()).isEmpty();
+    }
+
+    @Test
+    void aRevisionThatEveryWatchLeavesOutBecomesAGapWithANewSnapshotBehindIt() throws Exception {
+        revision = 13;
+        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH));
+        bases.add(new Base(LINEAGE, 13, 13, Instant.EPOCH));
+        watches.add(only(11, 13));
+        for (int again = 1; again < Archiver.HOLES_MAX; again++) {
+            watches.add(only(13));
+        }
+        watches.add(only(14));
+
+        archiver.archive();
+        publishAll();
+
+        assertThat(log.catalogue().runs())
+                .extracting(Run::first, Run::last)
+                .containsExactly(tuple(11L, 11L), tuple(14L, 14L));
+        assertThat(log.catalogue().gaps())
+                .singleElement()
+                .returns(12L, Gap::first)
+                .returns(12L, Gap::last)
+                .returns("the members' watches leave out the revisions 12 to 12", Gap::reason);
+    }
+
+    private void publishAll() throws InterruptedException {
+        while (archiver.status().spooledSegments() > 0) {
+            assertThat(archiver.publish()).isTrue();
+        }
+    }
+
+    /// A watch of these revisions. The archiver is stopped when it asks for more.
+    private ChangeStream only(long... revisions) {
+        var left = Arrays.stream(revisions).iterator();
+        return saying(() -> {
+            if (left.hasNext()) {
+                return Optional.of(changed(left.nextLong()));
+            }
+            archiver.stop();
+            return Optional.empty();
+        });
     }
 
     /// They are what is missed when somebody restores it.

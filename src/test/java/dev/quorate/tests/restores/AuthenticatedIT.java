@@ -1,0 +1,67 @@
+package dev.quorate.tests.restores;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.file.Path;
+
+/// With authentication on, etcd asks for a role where the archive watches, hashes and lists leases.
+@Tag("full")
+class AuthenticatedIT {
+    @TempDir private Path root;
+
+    @ParameterizedTest
+    @ValueSource(strings = {"3.4.23", "3.5.35", "3.6.16", "3.7.3"})
+    void changesAndLeasesAreArchivedProvenAndComeBack(String version) throws Exception {
+        try (var bench = PointBench.start(root.resolve("home"), version)) {
+            bench.archiveNoMore();
+            for (var user : new String[] {"root", "quorate"}) {
+                bench.etcdctl("user", "add", user, "--no-password");
+                bench.etcdctl("user", "grant-role", user, "root");
+            }
+            bench.etcdctl("auth", "enable");
+            bench.manager.done("backup", "now", "-c", "dev");
+            bench.archive();
+            bench.grant(7, 1800);
+            long revision = bench.change("put", "leased", "wanted", "--lease", "7");
+            var truth = bench.pairs("dev");
+            bench.awaitArchived(bench.change("put", "leased", "too late"));
+
+            bench.manager.done(
+                    "restore",
+                    "run",
+                    "-c",
+                    "dev",
+                    "--to-revision",
+                    "" + revision,
+                    "--as",
+                    "again",
+                    "--local",
+                    "1",
+                    "--yes");
+            try {
+                assertThat(bench.pairs("again")).isEqualTo(truth);
+                assertThat(bench.grantedSeconds("again", 7)).isEqualTo(1800);
+            } finally {
+                bench.manager.done("cluster", "destroy", "again", "--confirm", "again");
+            }
+            await("a sample in the archive that proves the snapshot")
+                    .atMost(PointBench.DEADLINE)
+                    .until(() -> provenAfterAChange(bench), "true"::equals);
+        }
+    }
+
+    /// A sample comes into the store with the next change.
+    private static String provenAfterAChange(PointBench bench) throws Exception {
+        bench.awaitArchived(bench.change("put", "any", "1"));
+        var verified =
+                bench.manager.done(
+                        "backup", "verify", "--level", "true", "-c", "dev", "-o", "json");
+        return verified.json().path("items").path(0).path("level").asString();
+    }
+}
