@@ -28,6 +28,7 @@ class AuthenticatedIT {
             bench.manager.done("backup", "now", "-c", "dev");
             bench.archive();
             bench.grant(7, 1800);
+            bench.awaitArchived(bench.change("put", "leased", "first", "--lease", "7"));
             long revision = bench.change("put", "leased", "wanted", "--lease", "7");
             var truth = bench.pairs("dev");
             bench.awaitArchived(bench.change("put", "leased", "too late"));

@@ -12,7 +12,8 @@ public interface LeaseTtls {
     /// The time granted to a lease, in seconds, as far as somebody asked while it lived.
     OptionalLong grantedSeconds(long leaseId);
 
-    /// Leases that lived at the end of the history, whether keys hang on them or not.
+    /// Leases that lived at the end of the history, whether keys hang on them or not. Their time
+    /// counts against that of an older record.
     default LongStream living() {
         return LongStream.empty();
     }

@@ -35,8 +35,9 @@ final class LiveLeases implements AutoCloseable {
     /// The leases that a file has no record of, or one from before they were granted anew; in the
     /// order in which etcd stores them.
     long[] missingIn(StateReader file, LeaseTtls known) throws SnapshotException {
+        long[] living = known.living().sorted().toArray();
         try (var missing = new LongTable()) {
-            for (long lease : known.living().toArray()) {
+            for (long lease : living) {
                 missing.put(spread(lease), lease);
             }
             leaseOfKey.forEach((_, lease) -> {
@@ -46,7 +47,8 @@ final class LiveLeases implements AutoCloseable {
             });
             file.forEachLease(lease -> {
                 long recorded = lease.ttlSeconds();
-                if (known.grantedSeconds(lease.id()).orElse(recorded) == recorded) {
+                if (Arrays.binarySearch(living, lease.id()) < 0
+                        || known.grantedSeconds(lease.id()).orElse(recorded) == recorded) {
                     missing.replace(spread(lease.id()), 0);
                 }
             });

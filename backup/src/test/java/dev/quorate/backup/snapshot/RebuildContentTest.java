@@ -195,50 +195,42 @@ final class RebuildContentTest {
 
     @Test
     void bringsBackLeasesThatNoKeyHangsOn() throws Exception {
-        var known =
-                new LeaseTtls() {
-                    @Override
-                    public OptionalLong grantedSeconds(long lease) {
-                        return OptionalLong.of(lease == 7 ? 9 : 60);
-                    }
+        var rebuilt = withLeaseSevenOfNineSeconds(said(9, -5, 7, 100, 300));
 
-                    @Override
-                    public LongStream living() {
-                        return LongStream.of(-5, 7, 100, 300);
-                    }
-                };
-        var builder =
-                SnapshotBuilder.small()
-                        .record("lease", SnapshotBuilder.bigEndian(7), new byte[] {8, 7, 16, 9}, 0);
-        try (var file = SnapshotFile.open(builder.build().write(directory))) {
-            var rebuilt =
-                    write(
-                            Rebuild.from(file)
-                                    .events(new ListedEvents(List.of(put(16, "a", 100))))
-                                    .upTo(16)
-                                    .leases(known, 77));
-
-            assertThat(leases(rebuilt))
-                    .containsExactlyInAnyOrderEntriesOf(
-                            Map.of(7L, 9L, -5L, 60L, 100L, 60L, 300L, 60L));
-            assertThat(rebuilt.leasesAdded()).isEqualTo(3);
-        }
+        assertThat(leases(rebuilt)).isEqualTo(Map.of(7L, 9L, -5L, 9L, 100L, 9L, 300L, 9L));
+        assertThat(rebuilt.leasesAdded()).isEqualTo(3);
     }
 
     @Test
-    void aLeaseThatWasGrantedAnewSinceTheBaseHasItsNewTime() throws Exception {
+    void aLeaseHasAnotherTimeThanInTheBaseOnlyWhereItIsKnownToLiveWithThat() throws Exception {
+        assertThat(leases(withLeaseSevenOfNineSeconds(said(60, 7)))).isEqualTo(Map.of(7L, 60L));
+        assertThat(leases(withLeaseSevenOfNineSeconds(said(60)))).isEqualTo(Map.of(7L, 9L));
+    }
+
+    private static LeaseTtls said(long seconds, long... living) {
+        return new LeaseTtls() {
+            @Override
+            public OptionalLong grantedSeconds(long lease) {
+                return OptionalLong.of(seconds);
+            }
+
+            @Override
+            public LongStream living() {
+                return LongStream.of(living);
+            }
+        };
+    }
+
+    private Rebuilt withLeaseSevenOfNineSeconds(LeaseTtls known) throws Exception {
         var builder =
                 SnapshotBuilder.small()
                         .record("lease", SnapshotBuilder.bigEndian(7), new byte[] {8, 7, 16, 9}, 0);
         try (var file = SnapshotFile.open(builder.build().write(directory))) {
-            var rebuilt =
-                    write(
-                            Rebuild.from(file)
-                                    .events(new ListedEvents(List.of(put(16, "a", 7))))
-                                    .upTo(16)
-                                    .leases(_ -> OptionalLong.of(60), 77));
-
-            assertThat(leases(rebuilt)).isEqualTo(Map.of(7L, 60L));
+            return write(
+                    Rebuild.from(file)
+                            .events(new ListedEvents(List.of(put(16, "a", 7))))
+                            .upTo(16)
+                            .leases(known, 77));
         }
     }
 

@@ -46,8 +46,11 @@ record Changes(
                         route,
                         Optional.of(spool),
                         archive.leases()
-                                .orElseGet(
-                                        () -> ArchivedLeases.of(cursor.leases(), spool.received())),
+                                .orElseGet(() ->
+                                        ArchivedLeases.of(
+                                                cursor.leases(),
+                                                route.base().manifest().takenAt(),
+                                                spool.received())),
                         marks(route, cursor));
             } catch (OperatorException ends) {
                 if (cursor.unusable().isEmpty()) {

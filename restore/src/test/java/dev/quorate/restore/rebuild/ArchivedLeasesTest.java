@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 
 class ArchivedLeasesTest {
@@ -28,6 +29,7 @@ class ArchivedLeasesTest {
                                 said(2, OptionalLong.of(90), 4),
                                 said(4, OptionalLong.empty(), 2),
                                 said(4, OptionalLong.of(30), 3)),
+                        NOON,
                         NOON.plusSeconds(3600));
 
         assertThat(leases.living()).containsExactlyInAnyOrder(1L, 4L);
@@ -43,6 +45,7 @@ class ArchivedLeasesTest {
                                 said(1, OptionalLong.of(60), -1),
                                 said(1, OptionalLong.empty(), 1),
                                 said(1, OptionalLong.of(90), 2)),
+                        Instant.EPOCH,
                         NOON);
 
         assertThat(leases.living()).containsExactly(1L);
@@ -59,8 +62,24 @@ class ArchivedLeasesTest {
                                 said(1, OptionalLong.empty(), -1),
                                 said(1, OptionalLong.of(90), 1),
                                 said(1, OptionalLong.of(30), 2)),
+                        Instant.EPOCH,
                         NOON);
 
         assertThat(leases.grantedSeconds(1)).hasValue(90);
+    }
+
+    @Test
+    void whatWasFoundBeforeTheSnapshotOrLongAfterTheMomentOnlyTellsATime() {
+        var leases =
+                ArchivedLeases.of(
+                        List.of(
+                                said(1, OptionalLong.of(60), -9),
+                                said(2, OptionalLong.of(70), 1),
+                                said(3, OptionalLong.of(80), 2)),
+                        NOON.minusSeconds(300),
+                        NOON);
+
+        assertThat(leases.living()).containsExactly(2L);
+        assertThat(leases.seconds()).isEqualTo(Map.of(1L, 60L, 2L, 70L, 3L, 80L));
     }
 }
