@@ -53,16 +53,20 @@ record StrangeProofs(BackupStore store, Layout layout, VerifyingKey trusted) {
             return stranger.isPresent() || inItsPlace(key, json.fields())
                     ? stranger
                     : Optional.of("it is ours, in another's place");
-        } catch (NoSuchFileException removedWithItsBackup) {
+        } catch (NoSuchFileException | UnreadableException removedOrInColdStorage) {
             return Optional.empty();
-        } catch (DocumentException | UnreadableException damaged) {
+        } catch (DocumentException damaged) {
             return Optional.of("it cannot be read: " + damaged.getMessage());
         }
     }
 
-    private boolean inItsPlace(ObjectKey key, Fields fields) throws DocumentException {
-        return layout.drillTime(key).isPresent()
-                ? layout.drill(Drill.read(fields)).equals(key)
-                : layout.isPlaceOf(Proof.read(fields), key);
+    private boolean inItsPlace(ObjectKey key, Fields fields) {
+        try {
+            return layout.drillTime(key).isPresent()
+                    ? layout.drill(Drill.read(fields)).equals(key)
+                    : layout.isPlaceOf(Proof.read(fields), key);
+        } catch (DocumentException ofANewerQuorate) {
+            return true;
+        }
     }
 }

@@ -363,6 +363,7 @@ public final class Review {
 
     /// Cards, proofs and an escrow that whoever may write to the store has put there.
     private List<Finding> ofRecords() throws IOException {
+        looker.before().pass();
         var strange = new ArrayList<>(backups.lineages(trusted).strange());
         strange.addAll(backups.strangeProofs(trusted));
         backups.strangeCard(trusted).ifPresent(strange::add);

@@ -68,7 +68,10 @@ record Whole(
     /// Why it is missing is recorded together with that snapshot.
     private boolean awaited(Hole hole) {
         return known.lateBase()
-                .filter(due -> due.lineage().equals(hole.lineage()) && hole.first() > due.kept())
+                .filter(due ->
+                        due.lineage().equals(hole.lineage())
+                                && hole.first() > due.kept()
+                                && hole.first() <= due.start() + 1)
                 .isPresent();
     }
 

@@ -217,6 +217,9 @@ class PlantedRecordsTest {
 
         replace(file, new byte[] {1});
         stored.expectNamed("drills/20260102T130000.000Z.json: it cannot be read");
+
+        replace(file, SignedJson.write(Map.of("format", 2), stored.key));
+        assertThat(stored.verify().problems()).as("one of a newer Quorate").isEmpty();
     }
 
     @Test
