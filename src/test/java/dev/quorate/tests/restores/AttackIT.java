@@ -174,7 +174,10 @@ class AttackIT {
 
     private static void expectOfferedInsteadOfTheLatest(long revision) throws Exception {
         restore(bench.manager, "--latest")
-                .expectRefusal(13, "the newest moment is gone", "--to-revision " + revision);
+                .expectRefusal(
+                        13,
+                        "the newest moment cannot be brought back",
+                        "--to-revision " + revision);
         assertThat(expectTruth("--to-revision", "" + revision)).isEqualTo(revision);
     }
 

@@ -111,37 +111,29 @@ public record Chooser(Holdings holdings, LogSearch log, BaseSearch bases, Option
     /// Whoever can delete in the store must not decide what passes for the newest moment.
     private Outcome latest(RestoreTarget target) throws IOException {
         var newest = holdings.newestRange().orElseThrow();
-        var taken = takenAwayAfter(newest);
-        if (taken.isEmpty()) {
+        var later = new OutOfReach(holdings, newest).what();
+        if (later.isEmpty()) {
             return take(
                     target,
                     new Resolved(newest.lineage(), newest.last(), Optional.empty(), List.of()));
         }
         return new Unreachable(
                 Failure.MISMATCH,
-                "STORE_SET_BACK",
-                "the newest moment is gone: this manager had stored %s, and the store leads to revision %,d at most; it was set back, or objects were deleted"
-                        .formatted(taken.get(), newest.last()),
+                "LATEST_OUT_OF_REACH",
+                "the newest moment cannot be brought back: %s, and what is in the store leads to revision %,d at most; %s"
+                        .formatted(
+                                later.get(),
+                                newest.last(),
+                                inTheWay(newest, Long.MAX_VALUE)
+                                        .map(object -> object.key() + " " + object.reason())
+                                        .orElse(
+                                                "objects were deleted, the store was set back, or a"
+                                                        + " snapshot is still being taken")),
                 holdings,
                 Optional.of(
                         new NearestPoint(
                                 newest.lineage(), newest.last(), Optional.of(newest.until()))),
                 Optional.empty());
-    }
-
-    /// What the store had beyond the newest that it has now, in words.
-    private Optional<String> takenAwayAfter(Range newest) {
-        return holdings.missingChanges()
-                .filter(mark ->
-                        mark.lineage().equals(newest.lineage())
-                                ? mark.revision() > newest.last()
-                                : !holdings.lineages().contains(mark.lineage()))
-                .map(mark ->
-                        "revision %,d of lineage %s".formatted(mark.revision(), mark.lineage()))
-                .or(() ->
-                        holdings.missingBackup()
-                                .filter(id -> id.revision() > newest.last())
-                                .map(id -> "backup " + id));
     }
 
     private Outcome revision(RestoreTarget.Revision target) throws IOException {

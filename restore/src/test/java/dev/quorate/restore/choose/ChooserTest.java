@@ -232,10 +232,21 @@ class ChooserTest {
         var later = new LineageId("00000000000000c1-bb");
 
         assertThat(refusal(among(ours(), archived(LINEAGE, 101), backup), latest).code())
-                .isEqualTo("STORE_SET_BACK");
+                .isEqualTo("LATEST_OUT_OF_REACH");
         assertThat(refusal(among(ours(), archived(later, 7), backup), latest).problem())
                 .contains("revision 7 of lineage " + later);
         assertThat(chosen(among(ours(), archived(LINEAGE, 100), backup), latest)).isEqualTo(backup);
+    }
+
+    @Test
+    void theLatestIsRefusedWhereTheDataOfTheNewestBackupIsGone() throws Exception {
+        var newest = new Backup(manifest(2, List.of()), by(OURS), List.of(), false, false);
+
+        var refusal =
+                refusal(among(ours(), backup(1, by(OURS)), newest), new RestoreTarget.Latest());
+
+        assertThat(refusal.problem()).contains("backup %s is gone".formatted(newest.id()));
+        assertThat(refusal.remedy()).contains("--to-revision 100");
     }
 
     private static Highest archived(LineageId lineage, long revision) {

@@ -88,6 +88,20 @@ class PointsTest {
         assertThat(choice.caveats()).anySatisfy(text -> assertThat(text).contains("cut out"));
     }
 
+    /// No manager has to remember anything for that.
+    @Test
+    void whatComesBeforeAMissingSegmentIsOfferedAndNotTakenForTheLatest() throws Exception {
+        shelf.base(10);
+        shelf.segment(11, 20);
+        shelf.segment(31, 40);
+
+        var refusal = unreachable(new RestoreTarget.Latest()).exception();
+
+        assertThat(refusal.failure().exitCode()).isEqualTo(13);
+        assertThat(refusal.problem()).contains("archived up to revision 40", "revision 20 at most");
+        assertThat(refusal.remedy()).contains("--to-revision 20");
+    }
+
     /// Another way may lead there, and the fetch finds it.
     @Test
     void aDamagedSegmentKeepsNothingFromBeingChosen() throws Exception {
