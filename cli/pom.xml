@@ -58,13 +58,13 @@
                 <directory>src/main/resources</directory>
                 <filtering>true</filtering>
                 <includes>
-                    <include>dev/quorate/cli/version.txt</include>
+                    <include>dev/quorate/app/version.txt</include>
                 </includes>
             </resource>
             <resource>
                 <directory>src/main/resources</directory>
                 <excludes>
-                    <exclude>dev/quorate/cli/version.txt</exclude>
+                    <exclude>dev/quorate/app/version.txt</exclude>
                 </excludes>
             </resource>
         </resources>

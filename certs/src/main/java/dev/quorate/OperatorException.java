@@ -11,7 +11,7 @@ import java.util.Objects;
 /// exits with [Failure#exitCode()].
 public final class OperatorException extends RuntimeException {
     private final Failure failure;
-    private final String code;
+    private final ErrorCode code;
     private final String unchanged;
     private final String remedy;
     private final Map<String, Object> details;
@@ -22,14 +22,14 @@ public final class OperatorException extends RuntimeException {
     /// @param unchanged one sentence: what was left as it was
     /// @param remedy the next command or action
     public OperatorException(
-            Failure failure, String code, String problem, String unchanged, String remedy) {
+            Failure failure, ErrorCode code, String problem, String unchanged, String remedy) {
         this(failure, code, problem, unchanged, remedy, null);
     }
 
     /// As above, keeping the cause.
     public OperatorException(
             Failure failure,
-            String code,
+            ErrorCode code,
             String problem,
             String unchanged,
             String remedy,
@@ -39,7 +39,7 @@ public final class OperatorException extends RuntimeException {
 
     private OperatorException(
             Failure failure,
-            String code,
+            ErrorCode code,
             String problem,
             String unchanged,
             String remedy,
@@ -62,13 +62,13 @@ public final class OperatorException extends RuntimeException {
     }
 
     /// The same with another remedy.
-    public OperatorException advising(String next) {
+    public OperatorException withRemedy(String next) {
         return new OperatorException(
                 failure, code, problem(), unchanged, next, details, getCause());
     }
 
     /// The same with other words on what became of things.
-    public OperatorException leaving(String as) {
+    public OperatorException withUnchanged(String as) {
         return new OperatorException(failure, code, problem(), as, remedy, details, getCause());
     }
 
@@ -76,7 +76,7 @@ public final class OperatorException extends RuntimeException {
         return failure;
     }
 
-    public String code() {
+    public ErrorCode code() {
         return code;
     }
 

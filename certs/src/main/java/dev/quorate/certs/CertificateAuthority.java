@@ -1,5 +1,6 @@
 package dev.quorate.certs;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 
@@ -60,7 +61,7 @@ public final class CertificateAuthority {
     ///
     /// @throws OperatorException if a file is unusable or the certificate is not a CA's
     public static CertificateAuthority load(Path directory) throws IOException {
-        var saved = new PairDirectory(directory);
+        var saved = new KeyPairDirectory(directory);
         if (saved.exists()) {
             var identity = saved.read();
             return checked(
@@ -69,7 +70,7 @@ public final class CertificateAuthority {
         var file = directory.resolve(DurableWrite.CERTIFICATE);
         var chain = PemFile.certificates(file);
         var key = PemFile.privateKey(directory.resolve(DurableWrite.KEY));
-        PairDirectory.checkMatch(directory, chain, key);
+        KeyPairDirectory.checkMatch(directory, chain, key);
         return checked(file, chain, key);
     }
 
@@ -97,18 +98,18 @@ public final class CertificateAuthority {
 
     /// Writes certificate and key as a pair: after a crash there are both or none.
     public void save(Path directory) throws IOException {
-        new PairDirectory(directory)
-                .write(new Identity(List.of(certificate), key, List.of(certificate)));
+        new KeyPairDirectory(directory)
+                .write(new TlsCredentials(List.of(certificate), key, List.of(certificate)));
     }
 
     /// Issues a certificate with a new key; it trusts this authority.
     ///
     /// A leaf never outlives its authority: near the end of the authority's life it is valid until
-    /// the authority ends, which keeps a cluster alive as long as can be. [RenewalRule] then says
+    /// the authority ends, which keeps a cluster alive as long as can be. [RenewalPolicy] then says
     /// that the authority has to be replaced.
     ///
     /// @throws OperatorException if the authority is not valid at `now`
-    public Identity issue(CertificateRequest request, Instant now) {
+    public TlsCredentials issue(CertificateRequest request, Instant now) {
         checkValid(now);
         var start = now.truncatedTo(ChronoUnit.SECONDS);
         var end = certificate.getNotAfter().toInstant();
@@ -121,7 +122,7 @@ public final class CertificateAuthority {
         var leaf =
                 CertificateWriter.leaf(
                         name, keys.getPublic(), request.names(), period, certificate, key);
-        return new Identity(List.of(leaf), keys.getPrivate(), List.of(certificate));
+        return new TlsCredentials(List.of(leaf), keys.getPrivate(), List.of(certificate));
     }
 
     private static void checkLength(String part) {
@@ -138,7 +139,7 @@ public final class CertificateAuthority {
         if (now.isBefore(start) || !now.isBefore(end)) {
             throw new OperatorException(
                     Failure.REFUSED,
-                    "CERT_CA_EXPIRED",
+                    ErrorCode.CERT_CA_EXPIRED,
                     "the CA %s is valid from %s to %s, and now it is %s"
                             .formatted(certificate.getSubjectX500Principal(), start, end, now),
                     "no certificate was issued",

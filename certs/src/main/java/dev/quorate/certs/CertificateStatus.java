@@ -34,10 +34,10 @@ public sealed interface CertificateStatus {
 
     /// A pair that can be used.
     ///
-    /// @param serial as [Serial#of] shows it
+    /// @param serial as [SerialNumbers#of] shows it
     /// @param names alternative names as text, in the certificate's order
     /// @param remaining from the given time to `notAfter`; negative once expired
-    /// @param verdict whether it is to be renewed; of a CA, [RenewalRule.Verdict#LIMITED_BY_CA]
+    /// @param verdict whether it is to be renewed; of a CA, [RenewalPolicy.Verdict#LIMITED_BY_CA]
     ///   means that it is to be replaced
     record Usable(
             Kind kind,
@@ -47,7 +47,7 @@ public sealed interface CertificateStatus {
             Instant notAfter,
             List<String> names,
             Duration remaining,
-            RenewalRule.Verdict verdict)
+            RenewalPolicy.Verdict verdict)
             implements CertificateStatus {}
 
     /// A pair that cannot be used: both texts name the file.
@@ -75,7 +75,7 @@ public sealed interface CertificateStatus {
     /// When the first certificate of a cluster runs out; empty when none can be read. Looks at
     /// certificates only, not at their keys.
     static Optional<Instant> earliestExpiry(ClusterPki pki) throws IOException {
-        var pairs = new ArrayList<PairDirectory>();
+        var pairs = new ArrayList<KeyPairDirectory>();
         pairs.add(pki.peerAuthorityFiles());
         pairs.add(pki.clientAuthorityFiles());
         for (var name : names(pki.members())) {
@@ -101,7 +101,7 @@ public sealed interface CertificateStatus {
     }
 
     private static CertificateStatus of(
-            Kind kind, String owner, PairDirectory files, X509Certificate authority, Instant now)
+            Kind kind, String owner, KeyPairDirectory files, X509Certificate authority, Instant now)
             throws IOException {
         try {
             var certificate = files.read().certificate();
@@ -109,12 +109,12 @@ public sealed interface CertificateStatus {
             return new Usable(
                     kind,
                     owner,
-                    Serial.of(certificate),
+                    SerialNumbers.of(certificate),
                     certificate.getNotBefore().toInstant(),
                     end,
                     alternativeNames(certificate),
                     Duration.between(now, end),
-                    RenewalRule.judge(certificate, authority, now));
+                    RenewalPolicy.judge(certificate, authority, now));
         } catch (OperatorException e) {
             return new Unusable(kind, owner, e.problem(), e.remedy());
         }

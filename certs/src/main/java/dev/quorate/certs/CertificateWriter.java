@@ -98,7 +98,7 @@ final class CertificateWriter {
             X500Name issuer, X500Name subject, PublicKey key, Period period) {
         return new JcaX509v3CertificateBuilder(
                 issuer,
-                Serial.random(RANDOM),
+                SerialNumbers.random(RANDOM),
                 Date.from(period.notBefore()),
                 Date.from(period.notAfter()),
                 subject,

@@ -1,5 +1,6 @@
 package dev.quorate.certs;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 
@@ -22,8 +23,8 @@ import java.util.regex.Pattern;
 /// signer/key.pem                  signs what goes into a store
 /// ```
 ///
-/// Each directory but the last is a [PairDirectory]. Callers see to it that one process writes at a
-/// time; reading is possible at any time.
+/// Each directory but the last is a [KeyPairDirectory]. Callers see to it that one process writes
+/// at a time; reading is possible at any time.
 public final class ClusterPki {
     /// The name of the client certificate with which Quorate itself calls the cluster.
     public static final String OWN_CLIENT = "quorate";
@@ -131,7 +132,7 @@ public final class ClusterPki {
     /// so its owner cannot pose as a member.
     ///
     /// @throws OperatorException if the name cannot be a file name, or the CA has expired
-    public PairDirectory issueClient(String client, Duration validity, Instant now)
+    public KeyPairDirectory issueClient(String client, Duration validity, Instant now)
             throws IOException {
         var files = client(client);
         files.write(
@@ -151,12 +152,13 @@ public final class ClusterPki {
     public MemberFiles member(String name) {
         var home = members().resolve(checkedName("member", name));
         return new MemberFiles(
-                new PairDirectory(home.resolve("peer")), new PairDirectory(home.resolve("server")));
+                new KeyPairDirectory(home.resolve("peer")),
+                new KeyPairDirectory(home.resolve("server")));
     }
 
     /// Where the pair of a client is, whether it has been issued or not.
-    public PairDirectory client(String name) {
-        return new PairDirectory(clients().resolve(checkedName("client", name)));
+    public KeyPairDirectory client(String name) {
+        return new KeyPairDirectory(clients().resolve(checkedName("client", name)));
     }
 
     /// @throws OperatorException if it is missing or unusable
@@ -184,7 +186,7 @@ public final class ClusterPki {
     }
 
     private X509Certificate certificate(String authority) throws IOException {
-        var pair = new PairDirectory(directory.resolve(authority));
+        var pair = new KeyPairDirectory(directory.resolve(authority));
         return PemFile.certificates(pair.certificateFile()).getFirst();
     }
 
@@ -210,17 +212,17 @@ public final class ClusterPki {
         return directory.resolve("clients");
     }
 
-    PairDirectory peerAuthorityFiles() {
-        return new PairDirectory(directory.resolve(PEER_CA));
+    KeyPairDirectory peerAuthorityFiles() {
+        return new KeyPairDirectory(directory.resolve(PEER_CA));
     }
 
-    PairDirectory clientAuthorityFiles() {
-        return new PairDirectory(directory.resolve(CLIENT_CA));
+    KeyPairDirectory clientAuthorityFiles() {
+        return new KeyPairDirectory(directory.resolve(CLIENT_CA));
     }
 
     private static void authority(Path directory, Supplier<CertificateAuthority> maker)
             throws IOException {
-        if (new PairDirectory(directory).exists()) {
+        if (new KeyPairDirectory(directory).exists()) {
             CertificateAuthority.load(directory);
         } else {
             maker.get().save(directory);
@@ -229,17 +231,19 @@ public final class ClusterPki {
 
     private static void checkNoOther(Path directory, String cluster, CertificateAuthority given)
             throws IOException {
-        if (!new PairDirectory(directory).exists()) {
+        if (!new KeyPairDirectory(directory).exists()) {
             return;
         }
         var present = CertificateAuthority.load(directory).certificate();
         if (!present.equals(given.certificate())) {
             throw new OperatorException(
                     Failure.REFUSED,
-                    "CERT_CA_EXISTS",
+                    ErrorCode.CERT_CA_EXISTS,
                     "%s holds another CA already (serial %s, given serial %s)"
                             .formatted(
-                                    directory, Serial.of(present), Serial.of(given.certificate())),
+                                    directory,
+                                    SerialNumbers.of(present),
+                                    SerialNumbers.of(given.certificate())),
                     "the CA that is there was kept",
                     "leave out --ca, choose another cluster name, or give up what was begun under"
                             + " this one: quorate cluster destroy "
@@ -270,7 +274,7 @@ public final class ClusterPki {
         if (!NAME.matcher(name).matches()) {
             throw new OperatorException(
                     Failure.BAD_INPUT,
-                    "CERT_NAME_INVALID",
+                    ErrorCode.CERT_NAME_INVALID,
                     "'%s' cannot be the name of a %s's certificate".formatted(name, what),
                     "no certificate was issued",
                     "use 1 to 63 letters, digits, '.', '_' or '-', the first a letter or digit");

@@ -34,7 +34,7 @@ final class DurableWrite {
     private DurableWrite() {}
 
     /// The operations that make `identity` the current pair in `directory`.
-    static List<FileOperation> pair(Path directory, Identity identity) throws IOException {
+    static List<FileOperation> pair(Path directory, TlsCredentials identity) throws IOException {
         var operations = new ArrayList<>(directories(directory));
         var entries = entries(directory);
         var current = directory.resolve(CURRENT);

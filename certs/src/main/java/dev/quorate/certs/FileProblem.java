@@ -1,5 +1,6 @@
 package dev.quorate.certs;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 
@@ -39,6 +40,11 @@ enum FileProblem {
 
     OperatorException at(Path file, String problem, String remedy, @Nullable Throwable cause) {
         return new OperatorException(
-                failure, name(), file + " " + problem, "no file was changed", remedy, cause);
+                failure,
+                ErrorCode.valueOf(name()),
+                file + " " + problem,
+                "no file was changed",
+                remedy,
+                cause);
     }
 }

@@ -26,23 +26,23 @@ final class HandshakeAttempt {
         this.trust = new RecordingTrustManager(Tls.trustManager(trusted));
     }
 
-    Handshake run(Socket socket, String host, int port) {
+    HandshakeResult run(Socket socket, String host, int port) {
         try {
             socket.connect(new InetSocketAddress(host, port));
         } catch (ConnectException e) {
             var reason = reason(e);
             return reason.contains("refused")
-                    ? new Handshake.Refused(reason)
-                    : new Handshake.Unreachable(reason);
+                    ? new HandshakeResult.Refused(reason)
+                    : new HandshakeResult.Unreachable(reason);
         } catch (IOException e) {
-            return new Handshake.Unreachable(reason(e));
+            return new HandshakeResult.Unreachable(reason(e));
         }
         try (var secured = secured(socket, host, port)) {
             secured.startHandshake();
             if (version == Tls.Version.V1_3) {
                 awaitLateAlert(secured);
             }
-            return new Handshake.Completed(trust.judged().orElseThrow().served());
+            return new HandshakeResult.Completed(trust.judged().orElseThrow().served());
         } catch (IOException e) {
             return failure(e);
         }
@@ -70,19 +70,19 @@ final class HandshakeAttempt {
         }
     }
 
-    private Handshake failure(IOException problem) {
+    private HandshakeResult failure(IOException problem) {
         return trust.judged()
-                .<Handshake>map(judged ->
+                .<HandshakeResult>map(judged ->
                         switch (judged) {
                             case RecordingTrustManager.Accepted(var served) ->
-                                    new Handshake.Rejected(served, ending(problem));
+                                    new HandshakeResult.Rejected(served, ending(problem));
                             case RecordingTrustManager.Declined(var served, var why) ->
-                                    new Handshake.Untrusted(served, why);
+                                    new HandshakeResult.Untrusted(served, why);
                         })
                 .orElseGet(() ->
                         Tls.isNoTls(problem)
-                                ? new Handshake.NoTls(reason(problem))
-                                : new Handshake.Broken(ending(problem)));
+                                ? new HandshakeResult.NoTls(reason(problem))
+                                : new HandshakeResult.Broken(ending(problem)));
     }
 
     /// What a person can make of a failed connection; the JDK wraps it more than once.

@@ -29,7 +29,7 @@ public final class HandshakeProbe {
     }
 
     /// A probe that presents an identity's certificate and trusts its CAs.
-    public static HandshakeProbe as(Identity identity) {
+    public static HandshakeProbe as(TlsCredentials identity) {
         return new HandshakeProbe(Tls.keyManagers(identity), identity.trusted());
     }
 
@@ -37,18 +37,21 @@ public final class HandshakeProbe {
     ///
     /// @param host name or address, which the served certificate must be valid for
     /// @param deadline for everything, resolving the name included; positive
-    public Handshake probe(String host, int port, Duration deadline) throws InterruptedException {
+    public HandshakeResult probe(String host, int port, Duration deadline)
+            throws InterruptedException {
         long end = System.nanoTime() + deadline.toNanos();
         // In TLS 1.2 a server judges our certificate before the handshake is over, in 1.3 only
         // afterwards; so 1.3 is for servers that take nothing else.
         var result = probe(host, port, Tls.Version.V1_2, end);
-        if (result instanceof Handshake.Broken(var reason) && Tls.isVersionAlert(reason)) {
+        if (result instanceof HandshakeResult.Broken(var reason) && Tls.isVersionAlert(reason)) {
             result = probe(host, port, Tls.Version.V1_3, end);
         }
-        return result instanceof Handshake.TimedOut ? new Handshake.TimedOut(deadline) : result;
+        return result instanceof HandshakeResult.TimedOut
+                ? new HandshakeResult.TimedOut(deadline)
+                : result;
     }
 
-    private Handshake probe(String host, int port, Tls.Version version, long endNanos)
+    private HandshakeResult probe(String host, int port, Tls.Version version, long endNanos)
             throws InterruptedException {
         var socket = new Socket();
         var attempt =
@@ -61,7 +64,7 @@ public final class HandshakeProbe {
         try {
             return attempt.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            return new Handshake.TimedOut(Duration.ZERO);
+            return new HandshakeResult.TimedOut(Duration.ZERO);
         } catch (ExecutionException e) {
             throw new IllegalStateException("the probe of %s:%d failed".formatted(host, port), e);
         } finally {

@@ -6,7 +6,7 @@ import java.util.List;
 ///
 /// @param peer issued and trusted by the peer CA
 /// @param server issued and trusted by the client CA, so that clients need a single CA file
-public record MemberFiles(PairDirectory peer, PairDirectory server) {
+public record MemberFiles(KeyPairDirectory peer, KeyPairDirectory server) {
 
     /// The TLS flags of etcd, the same for every version from 3.4 on and after every renewal.
     public List<String> etcdFlags() {

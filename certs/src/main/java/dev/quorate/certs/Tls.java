@@ -57,7 +57,7 @@ public final class Tls {
     ///
     /// @throws OperatorException if a file is unusable
     public static KeyManager keyManager(Path certificate, Path key) throws IOException {
-        return new OneKey(PemFile.certificates(certificate), PemFile.privateKey(key));
+        return new FixedKeyManager(PemFile.certificates(certificate), PemFile.privateKey(key));
     }
 
     /// Trusts the CA certificates in a PEM file.
@@ -67,15 +67,15 @@ public final class Tls {
         return trustManager(PemFile.certificates(authorities));
     }
 
-    static List<KeyManager> keyManagers(Identity identity) {
-        return List.of(new OneKey(identity.chain(), identity.key()));
+    static List<KeyManager> keyManagers(TlsCredentials identity) {
+        return List.of(new FixedKeyManager(identity.chain(), identity.key()));
     }
 
     static X509ExtendedTrustManager trustManager(List<X509Certificate> trusted) {
         try {
             var store = emptyStore();
             for (var certificate : trusted) {
-                store.setCertificateEntry(Serial.of(certificate), certificate);
+                store.setCertificateEntry(SerialNumbers.of(certificate), certificate);
             }
             var factory =
                     TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());

@@ -3,6 +3,7 @@ package dev.quorate.certs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 
@@ -101,7 +102,7 @@ class CertificateAuthorityTest {
         assertThatThrownBy(() -> issue(LEAF_LIFE, caEnd))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
-                        e -> assertThat(e.code()).isEqualTo("CERT_CA_EXPIRED"))
+                        e -> assertThat(e.code()).isEqualTo(ErrorCode.CERT_CA_EXPIRED))
                 .hasMessageContaining(caEnd.toString());
     }
 
@@ -118,7 +119,7 @@ class CertificateAuthorityTest {
         int longest = 0;
         for (int i = 0; i < 64; i++) {
             var leaf = issue(LEAF_LIFE, NOW).certificate();
-            seen.add(Serial.of(leaf));
+            seen.add(SerialNumbers.of(leaf));
             longest = Math.max(longest, leaf.getSerialNumber().bitLength());
             assertThat(leaf.getSerialNumber().signum()).isPositive();
         }
@@ -158,7 +159,7 @@ class CertificateAuthorityTest {
         assertThatThrownBy(() -> CertificateAuthority.load(directory))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
-                        e -> assertThat(e.code()).isEqualTo("CERT_CA_WEAK"))
+                        e -> assertThat(e.code()).isEqualTo(ErrorCode.CERT_CA_WEAK))
                 .hasMessageContaining("1024 bits");
     }
 
@@ -171,7 +172,7 @@ class CertificateAuthorityTest {
                         OperatorException.class,
                         e -> {
                             assertThat(e.failure()).isEqualTo(Failure.BAD_INPUT);
-                            assertThat(e.code()).isEqualTo("CERT_NOT_A_CA");
+                            assertThat(e.code()).isEqualTo(ErrorCode.CERT_NOT_A_CA);
                         })
                 .hasMessageContaining(directory.resolve("cert.pem").toString());
     }
@@ -181,7 +182,7 @@ class CertificateAuthorityTest {
         OpenSsl.assumeAvailable();
         var now = Instant.now();
         var fresh = Samples.authority(now);
-        var files = new PairDirectory(directory.resolve("m1"));
+        var files = new KeyPairDirectory(directory.resolve("m1"));
         files.write(fresh.issue(Samples.request("m1", LEAF_LIFE), now));
 
         for (var purpose : List.of("sslserver", "sslclient")) {
@@ -213,22 +214,22 @@ class CertificateAuthorityTest {
 
         assertThat(authority.toString()).contains("test CA").contains("redacted");
         assertThat(identity.toString())
-                .contains(Serial.of(identity.certificate()))
+                .contains(SerialNumbers.of(identity.certificate()))
                 .contains("redacted")
                 .doesNotContain("PrivateKey");
     }
 
-    private Identity issue(Duration validFor, Instant now) {
+    private TlsCredentials issue(Duration validFor, Instant now) {
         return authority.issue(Samples.request("m1", validFor), now);
     }
 
-    private static Identity authorityWith(KeyPair keys) {
+    private static TlsCredentials authorityWith(KeyPair keys) {
         var period = new CertificateWriter.Period(NOW, NOW.plus(Duration.ofDays(900)));
         var certificate = CertificateWriter.authority(new X500Name("CN=brought"), keys, period);
-        return new Identity(List.of(certificate), keys.getPrivate(), List.of(certificate));
+        return new TlsCredentials(List.of(certificate), keys.getPrivate(), List.of(certificate));
     }
 
-    private void bring(Identity identity) throws Exception {
+    private void bring(TlsCredentials identity) throws Exception {
         Files.writeString(directory.resolve("cert.pem"), Pem.encode(identity.chain()));
         var key = directory.resolve("key.pem");
         Files.writeString(key, Pem.encode(identity.key()));

@@ -44,12 +44,12 @@ class CertificateStatusTest {
                         new Usable(
                                 Kind.SERVER,
                                 "m1",
-                                Serial.of(served),
+                                SerialNumbers.of(served),
                                 Samples.NOW.minus(Duration.ofHours(1)),
                                 Samples.NOW.plus(LEAF_LIFE),
                                 List.of("127.0.0.1", "localhost"),
                                 Duration.ofDays(29),
-                                RenewalRule.Verdict.DUE));
+                                RenewalPolicy.Verdict.DUE));
     }
 
     @Test
@@ -67,7 +67,7 @@ class CertificateStatusTest {
                         Usable.class,
                         status ->
                                 assertThat(status.verdict())
-                                        .isEqualTo(RenewalRule.Verdict.LIMITED_BY_CA));
+                                        .isEqualTo(RenewalPolicy.Verdict.LIMITED_BY_CA));
     }
 
     @Test

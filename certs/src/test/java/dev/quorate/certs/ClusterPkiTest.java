@@ -3,6 +3,7 @@ package dev.quorate.certs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 
@@ -190,7 +191,7 @@ class ClusterPkiTest {
                 .isInstanceOfSatisfying(
                         OperatorException.class,
                         e -> {
-                            assertThat(e.code()).isEqualTo("CERT_CA_EXISTS");
+                            assertThat(e.code()).isEqualTo(ErrorCode.CERT_CA_EXISTS);
                             assertThat(e.remedy()).endsWith("quorate cluster destroy prod");
                         });
 
@@ -205,7 +206,7 @@ class ClusterPkiTest {
         assertThatThrownBy(() -> pki.issueClient(name, LEAF_LIFE, NOW))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
-                        e -> assertThat(e.code()).isEqualTo("CERT_NAME_INVALID"));
+                        e -> assertThat(e.code()).isEqualTo(ErrorCode.CERT_NAME_INVALID));
         assertThatThrownBy(() -> pki.issueMember(name, Samples.LOOPBACK, LEAF_LIFE, NOW))
                 .isInstanceOf(OperatorException.class);
     }
@@ -232,11 +233,11 @@ class ClusterPkiTest {
                 root.resolve(authorities), root.resolve(name), "prod", LEAF_LIFE, NOW);
     }
 
-    private static Identity own(ClusterPki pki) throws Exception {
+    private static TlsCredentials own(ClusterPki pki) throws Exception {
         return pki.client(ClusterPki.OWN_CLIENT).read();
     }
 
-    private static void assertIssued(Identity identity, X509Certificate authority)
+    private static void assertIssued(TlsCredentials identity, X509Certificate authority)
             throws Exception {
         identity.certificate().verify(authority.getPublicKey());
         assertThat(identity.trusted()).containsExactly(authority);

@@ -24,9 +24,9 @@ import java.util.stream.Stream;
 class DurableWriteTest {
     @TempDir Path root;
 
-    private final Identity old = Samples.identity("m1");
-    private final Identity renewed = Samples.identity("m1");
-    private final Identity later = Samples.identity("m1");
+    private final TlsCredentials old = Samples.identity("m1");
+    private final TlsCredentials renewed = Samples.identity("m1");
+    private final TlsCredentials later = Samples.identity("m1");
 
     private Path home = Path.of("unset");
     private Path before = Path.of("unset");
@@ -204,7 +204,7 @@ class DurableWriteTest {
         }
     }
 
-    private Optional<Identity> readable() throws IOException {
+    private Optional<TlsCredentials> readable() throws IOException {
         try {
             return Optional.of(pair().read());
         } catch (OperatorException e) {
@@ -212,8 +212,8 @@ class DurableWriteTest {
         }
     }
 
-    private PairDirectory pair() {
-        return new PairDirectory(home.resolve("m1/server"));
+    private KeyPairDirectory pair() {
+        return new KeyPairDirectory(home.resolve("m1/server"));
     }
 
     private void copyToBefore() throws IOException {

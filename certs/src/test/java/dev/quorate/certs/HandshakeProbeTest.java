@@ -30,8 +30,8 @@ class HandshakeProbeTest {
 
     private final Instant now = Instant.now();
     private final CertificateAuthority authority = Samples.authority(now);
-    private final Identity server = issue(authority, Samples.LOOPBACK);
-    private final Identity client = issue(authority, List.of());
+    private final TlsCredentials server = issue(authority, Samples.LOOPBACK);
+    private final TlsCredentials client = issue(authority, List.of());
 
     @ParameterizedTest
     @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
@@ -39,7 +39,7 @@ class HandshakeProbeTest {
         try (var listener = TlsServer.start(() -> server, protocol)) {
             var result = HandshakeProbe.as(client).probe(HOST, listener.port(), DEADLINE);
 
-            assertThat(result).isEqualTo(new Handshake.Completed(server.certificate()));
+            assertThat(result).isEqualTo(new HandshakeResult.Completed(server.certificate()));
         }
     }
 
@@ -51,7 +51,7 @@ class HandshakeProbeTest {
                     HandshakeProbe.anonymous(server.trusted())
                             .probe(HOST, listener.port(), DEADLINE);
 
-            assertThat(result).isInstanceOf(Handshake.Rejected.class);
+            assertThat(result).isInstanceOf(HandshakeResult.Rejected.class);
             assertThat(result.served()).contains(server.certificate());
         }
     }
@@ -59,13 +59,13 @@ class HandshakeProbeTest {
     @Test
     void aCertificateOfAnotherCaIsRejected() throws Exception {
         var stranger = issue(Samples.authority(now), List.of());
-        var disguised = new Identity(stranger.chain(), stranger.key(), server.trusted());
+        var disguised = new TlsCredentials(stranger.chain(), stranger.key(), server.trusted());
         try (var listener = TlsServer.start(() -> server, "TLSv1.2", "TLSv1.3")) {
             var result = HandshakeProbe.as(disguised).probe(HOST, listener.port(), DEADLINE);
 
             assertThat(result)
                     .isInstanceOfSatisfying(
-                            Handshake.Rejected.class,
+                            HandshakeResult.Rejected.class,
                             rejected -> assertThat(rejected.reason()).isNotBlank());
         }
     }
@@ -77,7 +77,7 @@ class HandshakeProbeTest {
             var result =
                     HandshakeProbe.anonymous(List.of(other)).probe(HOST, listener.port(), DEADLINE);
 
-            assertThat(result).isInstanceOf(Handshake.Untrusted.class);
+            assertThat(result).isInstanceOf(HandshakeResult.Untrusted.class);
             assertThat(result.served()).contains(server.certificate());
         }
     }
@@ -88,7 +88,7 @@ class HandshakeProbeTest {
         try (var listener = TlsServer.start(() -> elsewhere, "TLSv1.2")) {
             assertThat(HandshakeProbe.as(client).probe(HOST, listener.port(), DEADLINE))
                     .isInstanceOfSatisfying(
-                            Handshake.Untrusted.class,
+                            HandshakeResult.Untrusted.class,
                             untrusted -> assertThat(untrusted.reason()).contains(HOST));
         }
     }
@@ -101,7 +101,7 @@ class HandshakeProbeTest {
         try (var listener = TlsServer.start(() -> expired, "TLSv1.2")) {
             assertThat(HandshakeProbe.as(expired).probe(HOST, listener.port(), DEADLINE))
                     .isInstanceOfSatisfying(
-                            Handshake.Untrusted.class,
+                            HandshakeResult.Untrusted.class,
                             untrusted -> {
                                 assertThat(untrusted.reason()).contains("NotAfter");
                                 assertThat(untrusted.served()).contains(expired.certificate());
@@ -113,7 +113,7 @@ class HandshakeProbeTest {
     void aPlainServerSpeaksNoTls() throws Exception {
         try (var listener = plain("HTTP/1.1 400 Bad Request\r\n\r\n")) {
             assertThat(HandshakeProbe.as(client).probe(HOST, listener.getLocalPort(), DEADLINE))
-                    .isInstanceOf(Handshake.NoTls.class);
+                    .isInstanceOf(HandshakeResult.NoTls.class);
         }
     }
 
@@ -121,7 +121,7 @@ class HandshakeProbeTest {
     void aServerThatHangsUpIsBroken() throws Exception {
         try (var listener = plain("")) {
             assertThat(HandshakeProbe.as(client).probe(HOST, listener.getLocalPort(), DEADLINE))
-                    .isInstanceOf(Handshake.Broken.class);
+                    .isInstanceOf(HandshakeResult.Broken.class);
         }
     }
 
@@ -132,14 +132,14 @@ class HandshakeProbeTest {
             silent.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
 
             assertThat(HandshakeProbe.as(client).probe(HOST, silent.getLocalPort(), DEADLINE))
-                    .isInstanceOf(Handshake.Refused.class);
+                    .isInstanceOf(HandshakeResult.Refused.class);
         }
     }
 
     @Test
     void aHostWithoutAnAddressIsUnreachable() throws Exception {
         assertThat(HandshakeProbe.as(client).probe("no such host", 1, DEADLINE))
-                .isInstanceOf(Handshake.Unreachable.class);
+                .isInstanceOf(HandshakeResult.Unreachable.class);
     }
 
     @Test
@@ -149,19 +149,19 @@ class HandshakeProbeTest {
             var deadline = Duration.ofMillis(300);
 
             assertThat(HandshakeProbe.as(client).probe(HOST, listener.getLocalPort(), deadline))
-                    .isEqualTo(new Handshake.TimedOut(deadline));
+                    .isEqualTo(new HandshakeResult.TimedOut(deadline));
         }
     }
 
     @Test
     void noHandshakeFailsWhileThePairIsRenewedAgainAndAgain() throws Exception {
-        var files = new PairDirectory(directory.resolve("server"));
+        var files = new KeyPairDirectory(directory.resolve("server"));
         files.write(server);
         int renewals = 40;
         Set<String> seen = new HashSet<>();
         try (var listener = TlsServer.start(files::read, "TLSv1.2");
                 var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Callable<Identity> renewing =
+            Callable<TlsCredentials> renewing =
                     () -> {
                         for (int i = 1; i < renewals; i++) {
                             files.write(issue(authority, Samples.LOOPBACK));
@@ -174,18 +174,18 @@ class HandshakeProbeTest {
             var probe = HandshakeProbe.as(client);
             while (!renewal.isDone()) {
                 var result = probe.probe(HOST, listener.port(), DEADLINE);
-                assertThat(result).isInstanceOf(Handshake.Completed.class);
-                result.served().map(Serial::of).ifPresent(seen::add);
+                assertThat(result).isInstanceOf(HandshakeResult.Completed.class);
+                result.served().map(SerialNumbers::of).ifPresent(seen::add);
             }
 
             assertThat(probe.probe(HOST, listener.port(), DEADLINE))
-                    .isEqualTo(new Handshake.Completed(renewal.get().certificate()));
+                    .isEqualTo(new HandshakeResult.Completed(renewal.get().certificate()));
             assertThat(listener.sourceFailures()).isZero();
             assertThat(seen).hasSizeGreaterThan(1);
         }
     }
 
-    private Identity issue(CertificateAuthority by, List<AlternativeName> names) {
+    private TlsCredentials issue(CertificateAuthority by, List<AlternativeName> names) {
         return by.issue(new CertificateRequest("m1", names, Duration.ofDays(90)), now);
     }
 

@@ -120,7 +120,7 @@ class SigningKeyTest {
 
     @Test
     void refusesAKeyOfAnotherKind() throws Exception {
-        new PairDirectory(directory).write(Samples.identity("m1"));
+        new KeyPairDirectory(directory).write(Samples.identity("m1"));
         var file = directory.resolve("current/key.pem");
 
         assertThatThrownBy(() -> SigningKey.load(file))

@@ -27,7 +27,7 @@ final class TlsServer implements AutoCloseable {
     }
 
     interface IdentitySource {
-        Identity read() throws IOException;
+        TlsCredentials read() throws IOException;
     }
 
     static TlsServer start(IdentitySource source, String... protocols) throws IOException {

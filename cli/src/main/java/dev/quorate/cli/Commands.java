@@ -1,10 +1,85 @@
 package dev.quorate.cli;
 
+import dev.quorate.cli.admin.DaemonCommand;
+import dev.quorate.cli.admin.DaemonRunCommand;
+import dev.quorate.cli.admin.DaemonStatusCommand;
+import dev.quorate.cli.admin.DoctorCommand;
+import dev.quorate.cli.admin.EtcdCommand;
+import dev.quorate.cli.admin.EtcdInstallCommand;
+import dev.quorate.cli.admin.EtcdListCommand;
+import dev.quorate.cli.admin.EtcdctlCommand;
+import dev.quorate.cli.backup.ArchiveCommand;
+import dev.quorate.cli.backup.ArchiveStatusCommand;
+import dev.quorate.cli.backup.BackupCommand;
+import dev.quorate.cli.backup.BackupExportCommand;
+import dev.quorate.cli.backup.BackupFindCommand;
+import dev.quorate.cli.backup.BackupHoldCommand;
+import dev.quorate.cli.backup.BackupListCommand;
+import dev.quorate.cli.backup.BackupLogCommand;
+import dev.quorate.cli.backup.BackupNowCommand;
+import dev.quorate.cli.backup.BackupPruneCommand;
+import dev.quorate.cli.backup.BackupReleaseCommand;
+import dev.quorate.cli.backup.BackupShowCommand;
+import dev.quorate.cli.backup.BackupVerifyCommand;
+import dev.quorate.cli.backup.BackupWindowCommand;
+import dev.quorate.cli.certs.CertsCommand;
+import dev.quorate.cli.certs.CertsIssueCommand;
+import dev.quorate.cli.certs.CertsRenewCommand;
+import dev.quorate.cli.certs.CertsStatusCommand;
+import dev.quorate.cli.cluster.ClusterApplyCommand;
+import dev.quorate.cli.cluster.ClusterCommand;
+import dev.quorate.cli.cluster.ClusterCreateCommand;
+import dev.quorate.cli.cluster.ClusterDestroyCommand;
+import dev.quorate.cli.cluster.ClusterEnvCommand;
+import dev.quorate.cli.cluster.ClusterHistoryCommand;
+import dev.quorate.cli.cluster.ClusterListCommand;
+import dev.quorate.cli.cluster.ClusterPauseCommand;
+import dev.quorate.cli.cluster.ClusterPlanCommand;
+import dev.quorate.cli.cluster.ClusterResumeCommand;
+import dev.quorate.cli.cluster.ClusterScaleCommand;
+import dev.quorate.cli.cluster.ClusterStatusCommand;
+import dev.quorate.cli.cluster.LeaderCommand;
+import dev.quorate.cli.cluster.LeaderMoveCommand;
+import dev.quorate.cli.cluster.OpsCommand;
+import dev.quorate.cli.cluster.OpsListCommand;
+import dev.quorate.cli.cluster.OpsResumeCommand;
+import dev.quorate.cli.cluster.OpsShowCommand;
+import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.command.Environment;
+import dev.quorate.cli.demo.DemoCommand;
+import dev.quorate.cli.member.MemberAddCommand;
+import dev.quorate.cli.member.MemberCommand;
+import dev.quorate.cli.member.MemberListCommand;
+import dev.quorate.cli.member.MemberLogsCommand;
+import dev.quorate.cli.member.MemberMaintenanceCommand;
+import dev.quorate.cli.member.MemberPromoteCommand;
+import dev.quorate.cli.member.MemberRemoveCommand;
+import dev.quorate.cli.member.MemberReplaceCommand;
+import dev.quorate.cli.member.MemberRestartCommand;
+import dev.quorate.cli.member.MemberStartCommand;
+import dev.quorate.cli.member.MemberStopCommand;
+import dev.quorate.cli.member.QuarantineCommand;
+import dev.quorate.cli.member.QuarantineListCommand;
+import dev.quorate.cli.member.QuarantinePurgeCommand;
+import dev.quorate.cli.restore.DrCommand;
+import dev.quorate.cli.restore.DrDrillCommand;
+import dev.quorate.cli.restore.DrRunbookCommand;
+import dev.quorate.cli.restore.DrStatusCommand;
+import dev.quorate.cli.restore.RestoreCommand;
+import dev.quorate.cli.restore.RestoreKeysCommand;
+import dev.quorate.cli.restore.RestorePlanCommand;
+import dev.quorate.cli.restore.RestoreRunCommand;
+import dev.quorate.cli.schedule.ScheduleCommand;
+import dev.quorate.cli.schedule.ScheduleListCommand;
+import dev.quorate.cli.schedule.ScheduleNextCommand;
+import dev.quorate.cli.schedule.SchedulePauseCommand;
+import dev.quorate.cli.schedule.ScheduleResumeCommand;
+import dev.quorate.cli.schedule.ScheduleRunCommand;
+
 import picocli.CommandLine;
 
 import java.util.List;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /// The command tree: each noun with its verbs.
@@ -40,7 +115,7 @@ final class Commands {
         String word();
     }
 
-    private record Verb(String word, Function<Session, Object> command) implements Place {}
+    private record Verb(String word, Supplier<BaseCommand> command) implements Place {}
 
     private record Noun(String word, Supplier<Object> command, List<Place> places)
             implements Place {
@@ -50,26 +125,26 @@ final class Commands {
     }
 
     /// All of it.
-    static CommandLine tree(Session session) {
-        return build(ROOT, session, List.of());
+    static CommandLine tree(Environment environment) {
+        return build(ROOT, environment, List.of());
     }
 
     /// As much of it as these arguments can need. To build every command takes longer than to start
     /// the JVM, and each command would pay for all others.
-    static CommandLine treeFor(Session session, String... arguments) {
+    static CommandLine treeFor(Environment environment, String... arguments) {
         if (arguments.length == 1 && VERSION.contains(arguments[0])) {
             return new CommandLine(new QuorateCommand());
         }
         if (arguments.length > 0 && arguments[0].equals(COMPLETION)) {
-            return tree(session);
+            return tree(environment);
         }
-        return build(ROOT, session, List.of(arguments));
+        return build(ROOT, environment, List.of(arguments));
     }
 
     /// Where a word leads to no place, all of them are needed to say so.
-    private static CommandLine build(Place place, Session session, List<String> words) {
+    private static CommandLine build(Place place, Environment environment, List<String> words) {
         return switch (place) {
-            case Verb verb -> new CommandLine(verb.command().apply(session));
+            case Verb verb -> new CommandLine(verb.command().get().in(environment));
             case Noun noun -> {
                 var line = new CommandLine(noun.command().get());
                 var named =
@@ -79,7 +154,7 @@ final class Commands {
                                 .toList();
                 var rest = words.isEmpty() ? words : words.subList(1, words.size());
                 for (var inner : named.isEmpty() ? noun.places() : named) {
-                    line.addSubcommand(inner.word(), build(inner, session, rest));
+                    line.addSubcommand(inner.word(), build(inner, environment, rest));
                 }
                 yield line;
             }
@@ -137,10 +212,10 @@ final class Commands {
                 new Verb("maintenance", MemberMaintenanceCommand::new),
                 new Verb("logs", MemberLogsCommand::new),
                 new Noun(
-                        "aside",
-                        AsideCommand::new,
-                        new Verb("list", AsideListCommand::new),
-                        new Verb("purge", AsidePurgeCommand::new)));
+                        "quarantine",
+                        QuarantineCommand::new,
+                        new Verb("list", QuarantineListCommand::new),
+                        new Verb("purge", QuarantinePurgeCommand::new)));
     }
 
     private static Noun backup() {

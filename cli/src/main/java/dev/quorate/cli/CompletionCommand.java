@@ -1,27 +1,24 @@
 package dev.quorate.cli;
 
+import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.output.ExitCode;
+
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.Callable;
 
 @Command(
         name = "completion",
         description = "Print a script with which bash or zsh completes commands and options.",
-        footerHeading = "%nExamples:%n",
         footer = {
             "  eval \"$(quorate completion bash)\"",
             "  quorate completion bash > /etc/bash_completion.d/quorate"
-        },
-        mixinStandardHelpOptions = true)
-final class CompletionCommand implements Callable<Integer> {
+        })
+final class CompletionCommand extends BaseCommand {
     private static final List<String> SHELLS = List.of("bash", "zsh");
 
     @Parameters(
@@ -29,14 +26,6 @@ final class CompletionCommand implements Callable<Integer> {
             description = "${COMPLETION-CANDIDATES}.",
             completionCandidates = Shells.class)
     private String shell = "";
-
-    @Spec private CommandSpec spec;
-
-    private final Session session;
-
-    CompletionCommand(Session session) {
-        this.session = session;
-    }
 
     static final class Shells implements Iterable<String> {
         @Override
@@ -48,12 +37,11 @@ final class CompletionCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (!SHELLS.contains(shell)) {
-            throw new ParameterException(
-                    spec.commandLine(),
+            throw usageError(
                     "there is no completion for '%s', only for bash and zsh".formatted(shell));
         }
         // One script for both: under zsh it turns on zsh's own emulation of bash's completion.
-        session.terminal(spec.commandLine()).data(AutoComplete.bash("quorate", root()));
+        terminal().data(AutoComplete.bash("quorate", root()));
         return ExitCode.DONE;
     }
 

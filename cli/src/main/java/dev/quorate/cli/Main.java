@@ -1,5 +1,7 @@
 package dev.quorate.cli;
 
+import dev.quorate.cli.command.Environment;
+
 import picocli.CommandLine;
 
 import java.io.PrintWriter;
@@ -18,7 +20,7 @@ public final class Main {
 
     /// Two logs are on the class path; the one of the commands starts fastest. The daemon chooses
     /// the other. To be called before anything has a logger.
-    static void logSimply() {
+    public static void logSimply() {
         System.setProperty("slf4j.internal.verbosity", "WARN");
         System.setProperty("slf4j.provider", "org.slf4j.simple.SimpleServiceProvider");
     }
@@ -26,8 +28,8 @@ public final class Main {
     /// As much of the command tree as these arguments can need, ready to execute them; without any,
     /// all of it. Each call makes a new one.
     public static CommandLine commandLine(Environment environment, String... arguments) {
-        var failures = new Failures();
-        return Commands.treeFor(new Session(environment), arguments)
+        var failures = new ErrorHandler();
+        return Commands.treeFor(environment, arguments)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setExecutionExceptionHandler(failures)
                 .setParameterExceptionHandler(failures);

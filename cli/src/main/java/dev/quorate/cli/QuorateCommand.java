@@ -1,18 +1,23 @@
 package dev.quorate.cli;
 
+import dev.quorate.app.BuildVersion;
+
 import picocli.CommandLine.Command;
+import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
+import java.io.IOException;
+
 /// The root command. It only carries its subcommands: alone it is a usage error.
 @Command(
         name = "quorate",
         description = "Keeps etcd clusters alive and makes every moment of them recoverable.",
         mixinStandardHelpOptions = true,
-        versionProvider = BuildVersion.class,
+        versionProvider = QuorateCommand.Version.class,
         synopsisSubcommandLabel = "COMMAND",
         footerHeading = "%nExample:%n",
         footer = "  quorate --version")
@@ -25,6 +30,14 @@ final class QuorateCommand implements Runnable {
     private boolean verbose;
 
     @Spec private CommandSpec spec;
+
+    /// Provides the text of `--version`.
+    static final class Version implements IVersionProvider {
+        @Override
+        public String[] getVersion() throws IOException {
+            return new String[] {"quorate " + BuildVersion.read()};
+        }
+    }
 
     boolean verbose() {
         return verbose;

@@ -1,36 +1,28 @@
 package dev.quorate.cli;
 
+import dev.quorate.Text;
+import dev.quorate.app.BuildVersion;
+import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.Document;
-import dev.quorate.cli.output.Text;
-import dev.quorate.manager.spec.EtcdVersion;
+import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 import java.io.IOException;
-import java.util.concurrent.Callable;
 
 @Command(
         name = "version",
         description = "Print the version of this program, its build and the Java that runs it.",
-        footerHeading = "%nExample:%n",
-        footer = "  quorate version -o json",
-        mixinStandardHelpOptions = true)
-final class VersionCommand implements Callable<Integer> {
+        footer = "  quorate version -o json")
+final class VersionCommand extends BaseCommand {
     @Mixin private OutputOptions output;
-    @Spec private CommandSpec spec;
-
-    private final Session session;
-
-    VersionCommand(Session session) {
-        this.session = session;
-    }
 
     @Override
     public Integer call() throws IOException {
-        var terminal = session.terminal(spec.commandLine());
+        var terminal = terminal();
         var version = BuildVersion.read();
         var java = Runtime.version().toString();
         var build = BuildVersion.builtAt().map(Text::time).orElse(null);

@@ -2,6 +2,8 @@ package dev.quorate.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.cli.command.Environment;
+
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -21,10 +23,10 @@ import java.util.stream.Stream;
 /// Every command says what it is for, shows an example and stands in the reference.
 class CommandDocumentationTest {
     private static final Path REFERENCE = Path.of("../docs/reference/cli.md");
-    private static final Path SOURCES = Path.of("src/main/java/dev/quorate/cli");
+    private static final Path SOURCES = Path.of("src/main/java");
 
     /// How a command has its cluster named.
-    private static final Pattern NEEDED = Pattern.compile("\\b(session|BackupScope)\\.required\\(");
+    private static final Pattern NEEDED = Pattern.compile("\\.required\\(");
 
     /// By what a person types; to make the whole tree for each test would take longer than they do.
     private static final Map<String, CommandSpec> COMMANDS =
@@ -74,7 +76,9 @@ class CommandDocumentationTest {
         if (command.findOption("-c") == null) {
             return;
         }
-        var source = SOURCES.resolve(command.userObject().getClass().getSimpleName() + ".java");
+        var source =
+                SOURCES.resolve(
+                        command.userObject().getClass().getName().replace('.', '/') + ".java");
         var needed = NEEDED.matcher(Files.readString(source)).find();
 
         var reference = Files.readString(REFERENCE);

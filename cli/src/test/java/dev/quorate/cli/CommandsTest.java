@@ -2,6 +2,8 @@ package dev.quorate.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.cli.command.Environment;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -14,17 +16,17 @@ import java.util.Set;
 import java.util.TreeSet;
 
 class CommandsTest {
-    private final Session session = new Session(Environment.ofProcess());
+    private final Environment environment = Environment.ofProcess();
 
     static Set<String> nouns() {
-        return Commands.tree(new Session(Environment.ofProcess())).getSubcommands().keySet();
+        return Commands.tree(Environment.ofProcess()).getSubcommands().keySet();
     }
 
     @ParameterizedTest
     @MethodSource("nouns")
     void aTreeForOneNounHoldsAllThatTheWholeTreeHoldsOfIt(String noun) {
-        var whole = Commands.tree(session);
-        var part = Commands.treeFor(session, noun, "--help");
+        var whole = Commands.tree(environment);
+        var part = Commands.treeFor(environment, noun, "--help");
 
         assertThat(paths(part)).containsAll(paths(whole, "quorate " + noun));
     }
@@ -32,33 +34,33 @@ class CommandsTest {
     @ParameterizedTest
     @ValueSource(strings = {"--help", "completion", "clutser", ""})
     void whatIsNoNounOrDescribesAllGetsTheWholeTree(String argument) {
-        var tree = Commands.treeFor(session, argument);
+        var tree = Commands.treeFor(environment, argument);
 
-        assertThat(paths(tree)).isEqualTo(paths(Commands.tree(session)));
+        assertThat(paths(tree)).isEqualTo(paths(Commands.tree(environment)));
     }
 
     @Test
     void aVerbComesAlone() {
-        var tree = Commands.treeFor(session, "member", "aside", "list", "--help");
+        var tree = Commands.treeFor(environment, "member", "quarantine", "list", "--help");
 
         assertThat(paths(tree))
                 .containsExactlyInAnyOrder(
                         "quorate",
                         "quorate member",
-                        "quorate member aside",
-                        "quorate member aside list");
+                        "quorate member quarantine",
+                        "quorate member quarantine list");
     }
 
     @Test
     void theVersionNeedsNoCommand() {
-        assertThat(Commands.treeFor(session, "--version").getSubcommands()).isEmpty();
+        assertThat(Commands.treeFor(environment, "--version").getSubcommands()).isEmpty();
     }
 
     /// Whatever is reached over TLS is checked; who does not want that has to leave out TLS.
     @Test
     void noOptionLeavesCertificatesUnchecked() {
         var names = new TreeSet<String>();
-        options(Commands.tree(session), names);
+        options(Commands.tree(environment), names);
 
         assertThat(names).hasSizeGreaterThan(50).contains("--s3-ca");
         assertThat(names)

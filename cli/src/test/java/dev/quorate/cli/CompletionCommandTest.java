@@ -75,7 +75,7 @@ class CompletionCommandTest {
     @CsvSource({
         "'quorate clus', cluster",
         "'quorate cluster stat', status",
-        "'quorate member aside p', purge",
+        "'quorate member quarantine p', purge",
         "'quorate cluster status --dead', --deadline",
         "'quorate cluster status -o js', json",
         "'quorate completion z', zsh"

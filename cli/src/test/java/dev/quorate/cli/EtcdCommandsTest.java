@@ -2,6 +2,8 @@ package dev.quorate.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.cli.command.Environment;
+
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,7 +22,7 @@ import java.time.InstantSource;
 import java.util.Map;
 
 /// Releases of etcd by command, with scripts that speak like etcd's binaries.
-class EtcdCommandsTest {
+public class EtcdCommandsTest {
     @TempDir Path directory;
 
     private Shell shell;
@@ -137,7 +139,7 @@ class EtcdCommandsTest {
         return release(directory, version);
     }
 
-    static Path release(Path directory, String version) throws IOException {
+    public static Path release(Path directory, String version) throws IOException {
         var release = Files.createDirectories(directory.resolve("release"));
         script(release.resolve("etcd"), "etcd Version: " + version);
         script(release.resolve("etcdctl"), "etcdctl version: " + version);

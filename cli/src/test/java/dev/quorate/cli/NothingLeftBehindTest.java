@@ -26,7 +26,7 @@ class NothingLeftBehindTest {
         "5, cluster destroy nope --confirm nope",
         "5, member list -c nope",
         "5, member replace m1 -c nope --yes",
-        "5, member aside list -c nope",
+        "5, member quarantine list -c nope",
         "5, certs status -c nope",
         "5, certs renew -c nope --yes",
         "5, backup list -c nope",

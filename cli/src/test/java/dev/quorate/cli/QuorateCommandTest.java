@@ -2,6 +2,8 @@ package dev.quorate.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.cli.command.Environment;
+
 import org.junit.jupiter.api.Test;
 
 import java.io.PrintWriter;

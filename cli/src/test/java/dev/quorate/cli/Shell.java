@@ -1,8 +1,9 @@
 package dev.quorate.cli;
 
-import dev.quorate.manager.spec.EtcdVersion;
-import dev.quorate.manager.spec.FreePorts;
-import dev.quorate.manager.spec.LocalClusterSpec;
+import dev.quorate.cli.command.Environment;
+import dev.quorate.manager.spec.local.FreePorts;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.State;
 
 import java.io.BufferedReader;
@@ -17,15 +18,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /// The real command line in this process, with a home of its own and nobody to be asked.
-record Shell(Path home, InstantSource clock) {
-    Shell(Path home) {
+public record Shell(Path home, InstantSource clock) {
+    public Shell(Path home) {
         this(home, InstantSource.system());
     }
 
     /// What a command left behind.
-    record Result(int exit, String out, String err) {}
+    public record Result(int exit, String out, String err) {}
 
-    Environment environment() {
+    public Environment environment() {
         return new Environment(
                 Map.of(
                         "QUORATE_HOME", home.toString(),
@@ -37,17 +38,16 @@ record Shell(Path home, InstantSource clock) {
     }
 
     /// Founds a cluster of one member that nobody has ever started.
-    void found(String name) throws IOException {
+    public void found(String name) throws IOException {
         var spec =
                 new LocalClusterSpec(FreePorts.of(home), Set.of())
                         .create(name, 1, EtcdVersion.DEFAULT, home.resolve("data"));
-        try (var cluster =
-                new Session(environment()).clusters().prepare(spec, "", Optional.empty())) {
-            cluster.home().write(cluster.record().in(State.ACTIVE));
+        try (var cluster = environment().app().clusters().prepare(spec, "", Optional.empty())) {
+            cluster.state().write(cluster.record().in(State.ACTIVE));
         }
     }
 
-    Result type(String... arguments) {
+    public Result type(String... arguments) {
         var out = new StringWriter();
         var err = new StringWriter();
         var exit =

@@ -1,6 +1,6 @@
 package dev.quorate.cli;
 
-import dev.quorate.certs.Identity;
+import dev.quorate.certs.TlsCredentials;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -18,15 +18,15 @@ import javax.net.ssl.TrustManagerFactory;
 
 /// Serves an identity as etcd does: read anew for each handshake, and it wants to see a client's
 /// certificate.
-final class TlsListener implements AutoCloseable {
-    interface Source {
-        Identity read() throws IOException;
+public final class TlsListener implements AutoCloseable {
+    public interface Source {
+        TlsCredentials read() throws IOException;
     }
 
     private final ServerSocket socket;
     private final Source source;
 
-    TlsListener(int port, Source source) throws IOException {
+    public TlsListener(int port, Source source) throws IOException {
         this.socket = new ServerSocket();
         this.source = source;
         socket.setReuseAddress(true);
@@ -54,7 +54,7 @@ final class TlsListener implements AutoCloseable {
         }
     }
 
-    private static SSLContext context(Identity identity)
+    private static SSLContext context(TlsCredentials identity)
             throws IOException, GeneralSecurityException {
         var keys = emptyStore();
         keys.setKeyEntry(

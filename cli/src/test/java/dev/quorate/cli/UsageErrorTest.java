@@ -88,7 +88,7 @@ class UsageErrorTest {
             strings = {
                 "cluster status -c nope -v",
                 "cluster --verbose status -c nope",
-                "-v member aside list -c nope"
+                "-v member quarantine list -c nope"
             })
     void aFailureTellsWhereItCameFromWhenAsked(String line) {
         assertThat(shell.type(line.split(" ")).err())
@@ -109,7 +109,7 @@ class UsageErrorTest {
                 "member start",
                 "member stop dev-1",
                 "member restart dev-1",
-                "member aside purge local-1 aside-20260101T120000Z-removed",
+                "member quarantine purge local-1 aside-20260101T120000Z-removed",
                 "certs renew",
                 "certs issue app"
             })
@@ -135,7 +135,7 @@ class UsageErrorTest {
                 "member replace dev-1 -c nope",
                 "member stop dev-1 -c nope",
                 "member logs dev-1 -c nope",
-                "member aside list -c nope",
+                "member quarantine list -c nope",
                 "certs status -c nope",
                 "certs renew -c nope",
                 "certs issue app -c nope",

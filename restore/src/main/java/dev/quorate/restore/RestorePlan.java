@@ -1,14 +1,14 @@
 package dev.quorate.restore;
 
-import dev.quorate.restore.choose.Choice;
-import dev.quorate.restore.rebuild.Bump;
-import dev.quorate.restore.rebuild.Shape;
+import dev.quorate.restore.plan.RestorePoint;
+import dev.quorate.restore.rebuild.RebuildOptions;
+import dev.quorate.restore.rebuild.RevisionBump;
 
 import java.util.ArrayList;
 import java.util.List;
 
 /// What a restore would do, decided before anything is touched.
-public record RestorePlan(Choice choice, Shape shape) {
+public record RestorePlan(RestorePoint choice, RebuildOptions shape) {
     /// What a person should know before.
     public List<String> caveats() {
         var caveats = new ArrayList<>(choice.caveats());
@@ -21,12 +21,13 @@ public record RestorePlan(Choice choice, Shape shape) {
                                 "It is encrypted for %s: to restore it takes --identity FILE."
                                         .formatted(String.join(", ", seal.recipients()))));
         switch (shape.bump()) {
-            case Bump.To(var served) ->
+            case RevisionBump.To(var served) ->
                     caveats.add(
                             "Revisions go on at %,d and the history before is marked compacted, so"
                                             .formatted(served)
                                     + " that every watcher reads anew.");
-            case Bump.None(var reason) -> caveats.add("Revisions are not raised: " + reason + ".");
+            case RevisionBump.None(var reason) ->
+                    caveats.add("Revisions are not raised: " + reason + ".");
         }
         caveats.add(
                 shape.historyKept()

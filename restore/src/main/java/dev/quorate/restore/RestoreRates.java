@@ -1,11 +1,11 @@
 package dev.quorate.restore;
 
 import dev.quorate.OperatorException;
-import dev.quorate.backup.archive.Drill.Phases;
-import dev.quorate.manager.state.DurableFile;
-import dev.quorate.manager.state.Home;
+import dev.quorate.backup.catalog.DrillRecord.Phases;
 import dev.quorate.manager.state.JsonFormat;
-import dev.quorate.restore.choose.Route;
+import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.restore.plan.RestoreChain;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,7 +66,7 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
     /// Leaves a home alone that is not ours to write to. What was restored is restored all the
     /// same, also when its disk is full.
     public void write(Path home) {
-        try (var _ = Home.open(home).lock()) {
+        try (var _ = StateDirectory.open(home).lock()) {
             DurableFile.replace(file(home), JsonFormat.mapper().writeValueAsBytes(this));
         } catch (IOException | OperatorException refused) {
             LOG.atDebug().setCause(refused).log("estimates stay as they were");
@@ -79,7 +79,7 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
 
     /// @param store its address
     /// @param members 0 for a restore to a file
-    public Estimate estimate(Route route, String store, int members) {
+    public Estimate estimate(RestoreChain route, String store, int members) {
         long raw = route.rawBytes();
         var fetch = rate(FETCH, store);
         var rebuild = rate(REBUILD, "");
@@ -108,7 +108,7 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
     }
 
     /// What one restore took, for the next.
-    public RestoreRates learn(Route route, String store, int members, Phases took) {
+    public RestoreRates learn(RestoreChain route, String store, int members, Phases took) {
         long raw = route.rawBytes();
         var learned = new TreeMap<>(phases);
         learned.put(FETCH + store, rate(FETCH, store).learn(route.storedBytes(), took.fetch()));

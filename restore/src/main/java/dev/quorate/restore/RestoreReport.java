@@ -1,8 +1,8 @@
 package dev.quorate.restore;
 
-import dev.quorate.backup.archive.Drill.Phases;
-import dev.quorate.restore.prove.Proof;
-import dev.quorate.restore.rebuild.RebuiltStore;
+import dev.quorate.backup.catalog.DrillRecord.Phases;
+import dev.quorate.restore.rebuild.RebuiltSnapshot;
+import dev.quorate.restore.verify.RestoreVerification;
 
 /// What a restore as a new cluster did.
 ///
@@ -11,6 +11,6 @@ public record RestoreReport(
         String cluster,
         String lineage,
         int members,
-        RebuiltStore store,
-        Proof proof,
+        RebuiltSnapshot store,
+        RestoreVerification proof,
         Phases phases) {}

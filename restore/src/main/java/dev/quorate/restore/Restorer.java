@@ -1,28 +1,29 @@
 package dev.quorate.restore;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.backup.archive.Drill.Phases;
-import dev.quorate.backup.archive.LineageId;
-import dev.quorate.backup.archive.Origin;
-import dev.quorate.backup.archive.Scratch;
-import dev.quorate.backup.archive.TransferListener;
-import dev.quorate.backup.snapshot.Rebuilt;
-import dev.quorate.manager.apply.RebuiltData;
+import dev.quorate.backup.catalog.DrillRecord.Phases;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.LineageOrigin;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.snapshot.rebuild.RebuildResult;
+import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.Clusters;
+import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.control.OperationListener;
-import dev.quorate.manager.plan.Intent;
-import dev.quorate.manager.plan.Intent.Placement;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.Holds.Role;
-import dev.quorate.restore.place.OfficialRestore;
-import dev.quorate.restore.prove.Prover;
-import dev.quorate.restore.rebuild.Archive;
-import dev.quorate.restore.rebuild.RebuiltStore;
+import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.restore.install.EtcdutlRestore;
+import dev.quorate.restore.rebuild.RebuiltSnapshot;
+import dev.quorate.restore.rebuild.RestoreSource;
+import dev.quorate.restore.verify.RestoreVerifier;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,21 +40,21 @@ import java.util.function.BiFunction;
 /// @param archive where the data is
 /// @param plan what was decided
 /// @param tools what is left to etcd's own programs
-public record Restorer(Archive archive, RestorePlan plan, InstantSource clock, Tools tools) {
+public record Restorer(RestoreSource archive, RestorePlan plan, InstantSource clock, Tools tools) {
     /// @param writer makes the members' data from a snapshot
     public record Tools(
-            BiFunction<EtcdBinaries, Path, RebuiltData> writer,
-            BiFunction<String, Rebuilt, Prover> prover) {
-        static final Tools OFFICIAL = new Tools(OfficialRestore::new, Prover::new);
+            BiFunction<EtcdBinaries, Path, RestoredData> writer,
+            BiFunction<String, RebuildResult, RestoreVerifier> prover) {
+        static final Tools OFFICIAL = new Tools(EtcdutlRestore::new, RestoreVerifier::new);
     }
 
-    public Restorer(Archive archive, RestorePlan plan, InstantSource clock) {
+    public Restorer(RestoreSource archive, RestorePlan plan, InstantSource clock) {
         this(archive, plan, clock, Tools.OFFICIAL);
     }
 
     /// Where the data of a restored cluster comes from, as its record keeps it.
     public static String origin(RestorePlan plan) {
-        return new Origin(
+        return new LineageOrigin(
                         plan.choice().route().base().manifest().cluster(),
                         plan.choice().lineage(),
                         plan.choice().revision())
@@ -70,17 +71,18 @@ public record Restorer(Archive archive, RestorePlan plan, InstantSource clock, T
             OperationListener steps,
             TransferListener transfer)
             throws IOException, InterruptedException {
-        try (var hold = cluster.hold(Role.OPERATION, command, person)) {
+        try (var hold = cluster.lock(Role.OPERATION, command, person)) {
             refuseOther(cluster);
-            var placements = Clusters.placements(cluster.spec());
-            var scratch = Scratch.at(cluster.home().scratch());
+            var placements = ClusterRegistry.placements(cluster.spec());
+            var scratch = ScratchDirectory.at(cluster.state().scratch());
             // Where one member has its data, all others must get the same.
             var parts =
                     cluster.begun()
                             ? archive.goneOnWith(
-                                    Decision.read(cluster.home()).flatMap(Decision::leases))
+                                    RestoreCheckpoint.read(cluster.state())
+                                            .flatMap(RestoreCheckpoint::leases))
                             : archive;
-            var rebuilding = new Rebuilding(parts, plan, clock);
+            var rebuilding = new SnapshotRebuilder(parts, plan, clock);
             var file = scratch.file();
             var tool = tools.writer().apply(binaries, file);
             // What a killed run has left half done must not count against this one.
@@ -91,7 +93,7 @@ public record Restorer(Archive archive, RestorePlan plan, InstantSource clock, T
             // can
             // still change, with what is archived meanwhile.
             if (plan.choice().target().timed() && binding(cluster).isEmpty()) {
-                Decision.of(plan, origin(plan)).momentAlone().write(cluster.home());
+                RestoreCheckpoint.of(plan, origin(plan)).momentAlone().write(cluster.state());
             }
             try {
                 var rebuilt = rebuilding.to(file, scratch, scratch, transfer);
@@ -117,7 +119,7 @@ public record Restorer(Archive archive, RestorePlan plan, InstantSource clock, T
                 // While the record says that it is being founded, the same command comes by here
                 // again.
                 forget(tool, cluster.spec(), placements);
-                cluster.home().write(record.in(State.ACTIVE));
+                cluster.state().write(record.in(State.ACTIVE));
                 var placing = report.placing();
                 return new RestoreReport(
                         cluster.name(),
@@ -150,34 +152,34 @@ public record Restorer(Archive archive, RestorePlan plan, InstantSource clock, T
     /// as large as the database, and no record names it. To be called by whoever holds the cluster.
     public static void giveUp(Cluster cluster, EtcdBinaries binaries)
             throws IOException, InterruptedException {
-        var scratch = Scratch.at(cluster.home().scratch());
+        var scratch = ScratchDirectory.at(cluster.state().scratch());
         forget(
-                new OfficialRestore(binaries, scratch.file()),
+                new EtcdutlRestore(binaries, scratch.file()),
                 cluster.spec(),
-                Clusters.placements(cluster.spec()));
+                ClusterRegistry.placements(cluster.spec()));
     }
 
-    private static void forget(RebuiltData tool, ClusterSpec spec, List<Placement> placements)
+    private static void forget(RestoredData tool, ClusterSpec spec, List<Placement> placements)
             throws IOException, InterruptedException {
         for (var placement : placements) {
             tool.forget(
                     placement.member(),
-                    RebuiltData.near(spec.host(placement.host()).orElseThrow()));
+                    RestoredData.near(spec.host(placement.host()).orElseThrow()));
         }
     }
 
     /// What an interrupted run has placed needs no room any more.
-    private static Copies copies(
-            ClusterSpec spec, List<Placement> placements, Scratch scratch, long bytes)
+    private static DiskSpaceCheck copies(
+            ClusterSpec spec, List<Placement> placements, ScratchDirectory scratch, long bytes)
             throws IOException {
         var places = new ArrayList<Path>();
         for (var placement : placements) {
             var host = spec.host(placement.host()).orElseThrow();
             if (!Files.exists(host.dataDir().resolve("member"))) {
-                places.add(RebuiltData.near(host));
+                places.add(RestoredData.near(host));
             }
         }
-        return new Copies(bytes, scratch.directory(), places);
+        return new DiskSpaceCheck(bytes, scratch.directory(), places);
     }
 
     private void refuseOther(Cluster cluster) throws IOException {
@@ -186,7 +188,7 @@ public record Restorer(Archive archive, RestorePlan plan, InstantSource clock, T
                 || binding(cluster).filter(known -> !known.saysTheSameAs(plan)).isPresent()) {
             throw new OperatorException(
                     Failure.REFUSED,
-                    "UNFINISHED_OTHER",
+                    ErrorCode.OTHER_RESTORE_PENDING,
                     "%s is being made from %s, not from %s"
                             .formatted(
                                     cluster.name(),
@@ -200,17 +202,17 @@ public record Restorer(Archive archive, RestorePlan plan, InstantSource clock, T
     /// From the first decision on, every run of this restore places the same data. Before it
     /// nothing was placed: who finds what was fetched damaged may ask for another moment, and the
     /// newest one is still to be the newest.
-    private void decide(Cluster cluster, RebuiltStore store) throws IOException {
+    private void decide(Cluster cluster, RebuiltSnapshot store) throws IOException {
         if (binding(cluster).isEmpty()) {
-            cluster.home().write(from(cluster.record(), origin(plan)));
+            cluster.state().write(from(cluster.record(), origin(plan)));
         }
-        Decision.of(plan, origin(plan))
+        RestoreCheckpoint.of(plan, origin(plan))
                 .placing(store.route().base().id(), store.leases())
-                .write(cluster.home());
+                .write(cluster.state());
     }
 
-    private static Optional<Decision> binding(Cluster cluster) throws IOException {
-        return Decision.read(cluster.home()).filter(Decision::binds);
+    private static Optional<RestoreCheckpoint> binding(Cluster cluster) throws IOException {
+        return RestoreCheckpoint.read(cluster.state()).filter(RestoreCheckpoint::binds);
     }
 
     private static ClusterRecord from(ClusterRecord record, String origin) {

@@ -2,13 +2,13 @@ package dev.quorate.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.spec.EtcdVersion;
-import dev.quorate.restore.choose.Choice;
-import dev.quorate.restore.choose.RestoreTarget;
-import dev.quorate.restore.choose.Route;
-import dev.quorate.restore.choose.Shelf;
-import dev.quorate.restore.rebuild.Bump;
-import dev.quorate.restore.rebuild.Shape;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.restore.plan.RestoreChain;
+import dev.quorate.restore.plan.RestorePoint;
+import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.plan.Shelf;
+import dev.quorate.restore.rebuild.RebuildOptions;
+import dev.quorate.restore.rebuild.RevisionBump;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,15 +24,17 @@ class RestorePlanTest {
     void clientsNeedNothingNewWhereTheAuthoritiesStay() throws Exception {
         try (var shelf = new Shelf(root)) {
             var choice =
-                    new Choice(
+                    new RestorePoint(
                             new RestoreTarget.Latest(),
-                            new Route(shelf.base(50), 50, List.of()),
+                            new RestoreChain(shelf.base(50), 50, List.of()),
                             Optional.empty(),
-                            new Choice.Lost(50, Optional.of(0L), false, List.of()),
+                            new RestorePoint.Lost(50, Optional.of(0L), false, List.of()),
                             List.of(),
                             List.of());
             var plan =
-                    new RestorePlan(choice, new Shape(Bump.leftOut(), false, EtcdVersion.DEFAULT));
+                    new RestorePlan(
+                            choice,
+                            new RebuildOptions(RevisionBump.leftOut(), false, EtcdVersion.DEFAULT));
 
             assertThat(plan.clusterCaveats(true)).anyMatch(note -> note.contains("clients need"));
             assertThat(plan.clusterCaveats(false)).noneMatch(note -> note.contains("clients need"));

@@ -2,9 +2,9 @@ package dev.quorate.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.archive.Drill.Phases;
-import dev.quorate.restore.choose.Route;
-import dev.quorate.restore.choose.Shelf;
+import dev.quorate.backup.catalog.DrillRecord.Phases;
+import dev.quorate.restore.plan.RestoreChain;
+import dev.quorate.restore.plan.Shelf;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,9 +27,9 @@ class RestoreRatesTest {
 
     @TempDir private Path root;
 
-    private Route route() throws Exception {
+    private RestoreChain route() throws Exception {
         try (var shelf = new Shelf(root)) {
-            return new Route(shelf.base(10), 10, List.of());
+            return new RestoreChain(shelf.base(10), 10, List.of());
         }
     }
 

@@ -3,31 +3,32 @@ package dev.quorate.restore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.backup.archive.Backup;
-import dev.quorate.backup.archive.Scratch;
-import dev.quorate.backup.archive.TransferListener;
-import dev.quorate.manager.apply.RebuiltData;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.Clusters;
+import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.control.OperationListener;
-import dev.quorate.manager.plan.PlanStep.Peer;
-import dev.quorate.manager.release.Binary;
+import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
-import dev.quorate.manager.release.Origin;
+import dev.quorate.manager.release.EtcdBinary;
+import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.release.Sha256;
-import dev.quorate.manager.spec.EtcdVersion;
-import dev.quorate.manager.spec.LocalClusterSpec;
-import dev.quorate.manager.spec.PortPair;
-import dev.quorate.manager.state.Home;
-import dev.quorate.restore.choose.Choice;
-import dev.quorate.restore.choose.RestoreTarget;
-import dev.quorate.restore.choose.Route;
-import dev.quorate.restore.choose.Shelf;
-import dev.quorate.restore.prove.Prover;
-import dev.quorate.restore.rebuild.Archive;
-import dev.quorate.restore.rebuild.Bump;
-import dev.quorate.restore.rebuild.Shape;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.local.PortPair;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.restore.plan.RestoreChain;
+import dev.quorate.restore.plan.RestorePoint;
+import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.plan.Shelf;
+import dev.quorate.restore.rebuild.RebuildOptions;
+import dev.quorate.restore.rebuild.RestoreSource;
+import dev.quorate.restore.rebuild.RevisionBump;
+import dev.quorate.restore.verify.RestoreVerifier;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -56,7 +57,7 @@ class RestorerTest {
     private final List<String> forgotten = new ArrayList<>();
 
     /// etcd's tool, which has nothing to write.
-    private record Forgetting(List<String> forgotten) implements RebuiltData {
+    private record Forgetting(List<String> forgotten) implements RestoredData {
         @Override
         public Path prepare(String member, List<Peer> peers, String incarnation, Path near) {
             throw new AssertionError("there is no room for " + member);
@@ -75,7 +76,7 @@ class RestorerTest {
                 new LocalClusterSpec((_, _) -> List.of(new PortPair(20_000, 21_000)), Set.of())
                         .create("again", 1, EtcdVersion.DEFAULT, root.resolve("data"));
         cluster =
-                new Clusters(Home.open(root.resolve("home")), CLOCK, new Random(1))
+                new ClusterRegistry(StateDirectory.open(root.resolve("home")), CLOCK, new Random(1))
                         .prepare(spec, "dev/x@40", Optional.empty());
     }
 
@@ -87,14 +88,15 @@ class RestorerTest {
 
     private static RestorePlan plan(RestoreTarget target, Backup base) {
         var choice =
-                new Choice(
+                new RestorePoint(
                         target,
-                        new Route(base, 50, List.of()),
+                        new RestoreChain(base, 50, List.of()),
                         Optional.empty(),
-                        new Choice.Lost(50, Optional.of(0L), false, List.of()),
+                        new RestorePoint.Lost(50, Optional.of(0L), false, List.of()),
                         List.of(),
                         List.of());
-        return new RestorePlan(choice, new Shape(Bump.leftOut(), false, EtcdVersion.DEFAULT));
+        return new RestorePlan(
+                choice, new RebuildOptions(RevisionBump.leftOut(), false, EtcdVersion.DEFAULT));
     }
 
     private static RestoreTarget.Time minutesAgo() {
@@ -102,16 +104,17 @@ class RestorerTest {
     }
 
     private void expectNoRoom() throws IOException {
-        expectRefusal("SCRATCH_SPACE", plan(new RestoreTarget.Latest(), shelf.tooLarge(50)));
+        expectRefusal(
+                ErrorCode.SCRATCH_SPACE, plan(new RestoreTarget.Latest(), shelf.tooLarge(50)));
     }
 
     /// The shelf has a manifest, and no data.
     private void expectDamaged(RestoreTarget target) throws IOException {
-        expectRefusal("BACKUP_DAMAGED", plan(target, shelf.base(50)));
+        expectRefusal(ErrorCode.BACKUP_DAMAGED, plan(target, shelf.base(50)));
     }
 
-    private void expectRefusal(String code, RestorePlan plan) throws IOException {
-        var tools = new Restorer.Tools((_, _) -> new Forgetting(forgotten), Prover::new);
+    private void expectRefusal(ErrorCode code, RestorePlan plan) throws IOException {
+        var tools = new Restorer.Tools((_, _) -> new Forgetting(forgotten), RestoreVerifier::new);
         var restorer = new Restorer(archive(), plan, CLOCK, tools);
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() ->
@@ -126,29 +129,31 @@ class RestorerTest {
                 .satisfies(refusal -> assertThat(refusal.code()).isEqualTo(code));
     }
 
-    private Archive archive() throws IOException {
-        return new Archive(shelf.backups(), shelf.log(), shelf.log().catalogue());
+    private RestoreSource archive() throws IOException {
+        return new RestoreSource(shelf.backups(), shelf.log(), shelf.log().catalogue());
     }
 
     private EtcdBinaries binaries() {
-        var digests = new HashMap<Binary, Sha256>();
-        for (var binary : Binary.values()) {
+        var digests = new HashMap<EtcdBinary, Sha256>();
+        for (var binary : EtcdBinary.values()) {
             digests.put(binary, new Sha256("0".repeat(64)));
         }
-        return new EtcdBinaries(EtcdVersion.DEFAULT, root, Origin.CONFIGURED, "", digests);
+        return new EtcdBinaries(EtcdVersion.DEFAULT, root, ReleaseOrigin.CONFIGURED, "", digests);
     }
 
     /// What a file is made of lies in the manager's home meanwhile.
     @Test
     void twoDirectoriesOfOneDiskNeedRoomTogether() throws IOException {
         var half = shelf.sized(50, Files.getFileStore(root).getUsableSpace() / 2);
-        var rebuilding = new Rebuilding(archive(), plan(new RestoreTarget.Latest(), half), CLOCK);
-        var materials = Scratch.at(root.resolve("materials"));
-        var output = Scratch.at(root.resolve("output"));
+        var rebuilding =
+                new SnapshotRebuilder(archive(), plan(new RestoreTarget.Latest(), half), CLOCK);
+        var materials = ScratchDirectory.at(root.resolve("materials"));
+        var output = ScratchDirectory.at(root.resolve("output"));
 
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> rebuilding.requireRoom(materials, output))
-                .satisfies(refusal -> assertThat(refusal.code()).isEqualTo("SCRATCH_SPACE"));
+                .satisfies(
+                        refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.SCRATCH_SPACE));
     }
 
     /// When there is room, the same command is to bring back the newest revision of that day.
@@ -156,7 +161,7 @@ class RestorerTest {
     void whereThereIsNoRoomNothingIsDecided() throws IOException {
         expectNoRoom();
 
-        assertThat(Decision.read(cluster.home())).isEmpty();
+        assertThat(RestoreCheckpoint.read(cluster.state())).isEmpty();
     }
 
     /// What is advised then is another moment, and more may have been stored until it is typed.
@@ -166,16 +171,16 @@ class RestorerTest {
         expectDamaged(new RestoreTarget.Revision(50));
         expectDamaged(new RestoreTarget.BeforeDelete(new byte[] {1}, Optional.empty()));
 
-        assertThat(Decision.read(cluster.home())).isEmpty();
+        assertThat(RestoreCheckpoint.read(cluster.state())).isEmpty();
     }
 
     @Test
     void aTimeStaysTheMomentThatItMeantAtFirst() throws IOException {
         expectDamaged(minutesAgo());
 
-        assertThat(Decision.read(cluster.home()))
+        assertThat(RestoreCheckpoint.read(cluster.state()))
                 .hasValueSatisfying(decided -> assertThat(decided.asks(minutesAgo())).isTrue())
-                .map(Decision::revision)
+                .map(RestoreCheckpoint::revision)
                 .contains(50L);
     }
 
@@ -185,7 +190,7 @@ class RestorerTest {
 
         expectDamaged(target);
 
-        assertThat(Decision.read(cluster.home()))
+        assertThat(RestoreCheckpoint.read(cluster.state()))
                 .hasValueSatisfying(decided -> assertThat(decided.asks(target)).isTrue());
     }
 
@@ -194,19 +199,20 @@ class RestorerTest {
     void whereTheBackupForATimeIsDamagedAnotherCanBeTaken() throws IOException {
         expectDamaged(minutesAgo());
 
-        expectRefusal("BACKUP_DAMAGED", plan(new RestoreTarget.Latest(), shelf.base(40)));
+        expectRefusal(ErrorCode.BACKUP_DAMAGED, plan(new RestoreTarget.Latest(), shelf.base(40)));
     }
 
     @Test
     void aTimeForWhichMembersMayHaveDataKeepsItsBackup() throws IOException {
         var plan = plan(minutesAgo(), shelf.base(50));
-        var decided = Decision.of(plan, Restorer.origin(plan));
-        decided.write(cluster.home());
+        var decided = RestoreCheckpoint.of(plan, Restorer.origin(plan));
+        decided.write(cluster.state());
 
-        expectRefusal("BACKUP_DAMAGED", plan);
-        expectRefusal("UNFINISHED_OTHER", plan(new RestoreTarget.Latest(), shelf.base(40)));
+        expectRefusal(ErrorCode.BACKUP_DAMAGED, plan);
+        expectRefusal(
+                ErrorCode.OTHER_RESTORE_PENDING, plan(new RestoreTarget.Latest(), shelf.base(40)));
 
-        assertThat(Decision.read(cluster.home())).contains(decided);
+        assertThat(RestoreCheckpoint.read(cluster.state())).contains(decided);
     }
 
     @Test

@@ -3,8 +3,8 @@ package dev.quorate.tests.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.quorate.backup.seal.Identities;
-import dev.quorate.backup.seal.SealException;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.encryption.DecryptionException;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,14 +50,14 @@ class AgeToolIT {
 
         assertThat(opened("anne")).isEqualTo(plain);
         assertThat(opened("ben")).isEqualTo(plain);
-        assertThatExceptionOfType(SealException.class)
+        assertThatExceptionOfType(DecryptionException.class)
                 .isThrownBy(() -> opened("stranger"))
-                .returns(SealException.Reason.WRONG_IDENTITY, SealException::reason);
+                .returns(DecryptionException.Reason.WRONG_IDENTITY, DecryptionException::reason);
     }
 
     private byte[] opened(String identity) throws IOException {
         try (var sealed = Files.newInputStream(root.resolve("sealed"));
-                var opened = Identities.read(root.resolve(identity)).open(sealed)) {
+                var opened = AgeIdentities.read(root.resolve(identity)).open(sealed)) {
             return opened.readAllBytes();
         }
     }

@@ -3,29 +3,29 @@ package dev.quorate.tests.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.quorate.backup.archive.Backups;
-import dev.quorate.backup.archive.ChangeLog;
-import dev.quorate.backup.archive.LineageId;
-import dev.quorate.backup.archive.LogCatalogue;
-import dev.quorate.backup.archive.RestoreWindow;
-import dev.quorate.backup.archive.Scratch;
-import dev.quorate.backup.capture.ArchiveSettings;
-import dev.quorate.backup.capture.Archiver;
-import dev.quorate.backup.capture.ArchiverStatus;
-import dev.quorate.backup.seal.Identities;
-import dev.quorate.backup.seal.Recipients;
+import dev.quorate.backup.archiver.ArchiveSettings;
+import dev.quorate.backup.archiver.Archiver;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
-import dev.quorate.backup.store.Stores;
 import dev.quorate.certs.SigningKey;
-import dev.quorate.manager.etcd.Changes;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.etcd.GrpcChanges;
-import dev.quorate.manager.etcd.GrpcEtcd;
+import dev.quorate.manager.etcd.WatchClient;
+import dev.quorate.manager.etcd.grpc.GrpcEtcd;
+import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
 import dev.quorate.manager.etcd.proto.KeyValue;
-import dev.quorate.manager.spec.StoreAddress;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;
 import dev.quorate.tests.fixture.EtcdPrograms;
@@ -64,12 +64,12 @@ final class ArchiveBench implements AutoCloseable {
     final SigningKey key;
     final BackupStore store;
     final Etcd etcd;
-    final Changes changes;
-    final Backups backups;
+    final WatchClient changes;
+    final BackupRepository backups;
     final ChangeLog log;
     final LineageId lineage;
-    final Recipients recipients;
-    final Identities identities;
+    final AgeRecipients recipients;
+    final AgeIdentities identities;
     private final List<Running> running = new ArrayList<>();
 
     private ArchiveBench(
@@ -78,10 +78,10 @@ final class ArchiveBench implements AutoCloseable {
             SigningKey key,
             BackupStore store,
             Etcd etcd,
-            Changes changes,
+            WatchClient changes,
             LineageId lineage,
-            Recipients recipients,
-            Identities identities) {
+            AgeRecipients recipients,
+            AgeIdentities identities) {
         this.recipients = recipients;
         this.identities = identities;
         this.cluster = cluster;
@@ -90,7 +90,7 @@ final class ArchiveBench implements AutoCloseable {
         this.store = store;
         this.etcd = etcd;
         this.changes = changes;
-        this.backups = Backups.open(store, ArchiveSide.CLUSTER);
+        this.backups = BackupRepository.open(store, ArchiveSide.CLUSTER);
         this.log =
                 ChangeLog.open(store, ArchiveSide.CLUSTER, key.verifyingKey()).openedBy(identities);
         this.lineage = lineage;
@@ -106,7 +106,7 @@ final class ArchiveBench implements AutoCloseable {
     static ArchiveBench start(
             Path root, String version, int members, BackupStore store, String... flags)
             throws Exception {
-        return start(root, version, members, store, Recipients.NONE, Identities.NONE, flags);
+        return start(root, version, members, store, AgeRecipients.NONE, AgeIdentities.NONE, flags);
     }
 
     /// One whose backups are encrypted; what is compared is opened with the identities.
@@ -114,8 +114,8 @@ final class ArchiveBench implements AutoCloseable {
             Path root,
             String version,
             int members,
-            Recipients recipients,
-            Identities identities,
+            AgeRecipients recipients,
+            AgeIdentities identities,
             String... flags)
             throws Exception {
         var address = new StoreAddress.Directory(root.resolve("store"));
@@ -128,8 +128,8 @@ final class ArchiveBench implements AutoCloseable {
             String version,
             int members,
             BackupStore store,
-            Recipients recipients,
-            Identities identities,
+            AgeRecipients recipients,
+            AgeIdentities identities,
             String... flags)
             throws Exception {
         var cluster =
@@ -138,7 +138,7 @@ final class ArchiveBench implements AutoCloseable {
                         Files.createDirectory(root.resolve("cluster")),
                         members,
                         flags);
-        var changes = new GrpcChanges(cluster.tls());
+        var changes = new GrpcWatchClient(cluster.tls());
         var id = changes.revision(cluster.member(1).endpoint(), CALL).clusterId();
         return new ArchiveBench(
                 cluster,
@@ -267,19 +267,19 @@ final class ArchiveBench implements AutoCloseable {
                 .until(cluster::leader, found -> true);
     }
 
-    LogCatalogue catalogue() throws IOException {
+    LogCatalog catalogue() throws IOException {
         return log.catalogue();
     }
 
-    RestoreWindow window() throws IOException {
-        return RestoreWindow.of(backups.catalogue(), catalogue(), key.verifyingKey());
+    RecoveryWindow window() throws IOException {
+        return RecoveryWindow.of(backups.catalogue(), catalogue(), key.verifyingKey());
     }
 
     /// Every change after a revision as it is archived, by revision. They follow each other without
     /// a hole, or the test has failed.
     TreeMap<Long, List<Archived>> archived(LineageId of, long after) throws IOException {
         var byRevision = new TreeMap<Long, List<Archived>>();
-        var scratch = Scratch.at(Files.createDirectories(root.resolve("scratch")));
+        var scratch = ScratchDirectory.at(Files.createDirectories(root.resolve("scratch")));
         try (var cursor = log.read(catalogue(), of, after, scratch)) {
             var expected = after + 1;
             while (cursor.nextRevision()) {

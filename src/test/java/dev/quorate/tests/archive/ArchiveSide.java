@@ -1,18 +1,18 @@
 package dev.quorate.tests.archive;
 
-import dev.quorate.backup.archive.Backups;
-import dev.quorate.backup.archive.ChangeLog;
-import dev.quorate.backup.archive.LineageId;
-import dev.quorate.backup.capture.ArchiveSettings;
-import dev.quorate.backup.capture.Archiver;
-import dev.quorate.backup.capture.ArchiverSetup;
-import dev.quorate.backup.capture.ChainKeys;
-import dev.quorate.backup.capture.Sources;
-import dev.quorate.backup.seal.Recipients;
+import dev.quorate.backup.archiver.ArchiveSettings;
+import dev.quorate.backup.archiver.Archiver;
+import dev.quorate.backup.archiver.ArchiverSetup;
+import dev.quorate.backup.archiver.WatchSources;
+import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.status.ChainKeys;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.certs.SigningKey;
-import dev.quorate.manager.etcd.Changes;
 import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.etcd.WatchClient;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,14 +24,14 @@ record ArchiveSide(
         SigningKey key,
         BackupStore store,
         Etcd etcd,
-        Changes changes,
+        WatchClient changes,
         LineageId lineage,
-        Sources sources,
-        Recipients recipients) {
+        WatchSources sources,
+        AgeRecipients recipients) {
     static final String CLUSTER = "bench";
 
-    Backups backups() {
-        return Backups.open(store, CLUSTER);
+    BackupRepository backups() {
+        return BackupRepository.open(store, CLUSTER);
     }
 
     ChangeLog log() {
@@ -65,12 +65,12 @@ record ArchiveSide(
     }
 
     /// The same with another way to the members.
-    ArchiveSide through(Changes other, Sources members) {
+    ArchiveSide through(WatchClient other, WatchSources members) {
         return new ArchiveSide(root, key, store, etcd, other, lineage, members, recipients);
     }
 
     /// The same, encrypted for others.
-    ArchiveSide sealedFor(Recipients others) {
+    ArchiveSide sealedFor(AgeRecipients others) {
         return new ArchiveSide(root, key, store, etcd, changes, lineage, sources, others);
     }
 

@@ -1,16 +1,16 @@
 package dev.quorate.tests.archive;
 
-import dev.quorate.backup.archive.CrashingStore;
-import dev.quorate.backup.archive.LineageId;
-import dev.quorate.backup.capture.ArchiveSettings;
-import dev.quorate.backup.seal.Recipients;
-import dev.quorate.backup.store.Stores;
+import dev.quorate.backup.archiver.ArchiveSettings;
+import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.repository.CrashingStore;
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.certs.SigningKey;
-import dev.quorate.manager.etcd.ClientTls;
 import dev.quorate.manager.etcd.Endpoint;
-import dev.quorate.manager.etcd.GrpcChanges;
-import dev.quorate.manager.etcd.GrpcEtcd;
-import dev.quorate.manager.spec.StoreAddress;
+import dev.quorate.manager.etcd.grpc.ClientTls;
+import dev.quorate.manager.etcd.grpc.GrpcEtcd;
+import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
+import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -91,7 +91,7 @@ final class ArchiverProgram {
                                 calls,
                                 () -> Runtime.getRuntime().halt(KILLED));
                 var etcd = new GrpcEtcd(tls);
-                var changes = new GrpcChanges(tls)) {
+                var changes = new GrpcWatchClient(tls)) {
             var side =
                     new ArchiveSide(
                             root,
@@ -101,7 +101,7 @@ final class ArchiverProgram {
                             changes,
                             new LineageId(arguments[1]),
                             () -> endpoints,
-                            Recipients.NONE);
+                            AgeRecipients.NONE);
             side.archiver(
                             "spool",
                             Boolean.getBoolean(AS_DAEMON) ? asDaemon() : ArchiveBench.SETTINGS)

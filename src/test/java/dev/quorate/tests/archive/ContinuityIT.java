@@ -3,14 +3,14 @@ package dev.quorate.tests.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.quorate.backup.archive.Scratch;
-import dev.quorate.backup.capture.ArchiverStatus.State;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.status.ArchiverStatus.State;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
 import dev.quorate.manager.etcd.Etcd.MembershipChange;
-import dev.quorate.manager.etcd.GrpcChanges;
-import dev.quorate.manager.etcd.KeyValues;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;
 import dev.quorate.tests.fixture.EtcdPrograms;
@@ -55,7 +55,7 @@ class ContinuityIT {
         try (var bench = ArchiveBench.start(root, version, 1);
                 var archiver = bench.archiver();
                 var keys =
-                        KeyValues.of(
+                        KeyValueClient.of(
                                 bench.endpoints(), bench.cluster.tls(), Duration.ofSeconds(5))) {
             archiver.awaitState(State.FOLLOWING);
             var member = bench.cluster.member(1);
@@ -88,7 +88,7 @@ class ContinuityIT {
     }
 
     private static void expectLease(ArchiveBench bench, long lease, long seconds) throws Exception {
-        var scratch = Scratch.at(bench.root.resolve("scratch"));
+        var scratch = ScratchDirectory.at(bench.root.resolve("scratch"));
         try (var cursor = bench.log.read(bench.catalogue(), bench.lineage, 1, scratch)) {
             while (cursor.nextRevision()) {
                 // The leases stand behind the changes.
@@ -267,7 +267,7 @@ class ContinuityIT {
 
     private static void putLarge(ArchiveBench bench, String key, int bytes) throws Exception {
         try (var keys =
-                KeyValues.of(bench.endpoints(), bench.cluster.tls(), Duration.ofSeconds(30))) {
+                KeyValueClient.of(bench.endpoints(), bench.cluster.tls(), Duration.ofSeconds(30))) {
             keys.put(key, key.repeat(bytes / key.length()).getBytes(StandardCharsets.UTF_8));
         }
     }
@@ -352,7 +352,7 @@ class ContinuityIT {
                                 EtcdPrograms.of(VERSION),
                                 Files.createDirectory(root.resolve("other")),
                                 1);
-                var through = new GrpcChanges(other.tls())) {
+                var through = new GrpcWatchClient(other.tls())) {
             try (var first = bench.archiver()) {
                 first.awaitState(State.FOLLOWING);
             }

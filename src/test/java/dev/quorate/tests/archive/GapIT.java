@@ -3,14 +3,14 @@ package dev.quorate.tests.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.quorate.backup.capture.ArchiverStatus.State;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.status.ArchiverStatus.State;
 import dev.quorate.backup.store.S3Keys;
 import dev.quorate.backup.store.StoreSettings;
-import dev.quorate.backup.store.Stores;
 import dev.quorate.manager.etcd.Endpoint;
-import dev.quorate.manager.etcd.KeyValues;
-import dev.quorate.manager.spec.StoreAddress;
-import dev.quorate.manager.state.DurableFile;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.file.DurableFile;
 import dev.quorate.tests.fixture.Relay;
 import dev.quorate.tests.fixture.S3Server;
 
@@ -183,7 +183,8 @@ class GapIT {
             var random = new Random(1);
             var value = new byte[1 << 20];
             try (var keys =
-                    KeyValues.of(bench.endpoints(), bench.cluster.tls(), Duration.ofSeconds(30))) {
+                    KeyValueClient.of(
+                            bench.endpoints(), bench.cluster.tls(), Duration.ofSeconds(30))) {
                 for (int i = 0; i < 3 * HEAP_MEBIBYTES; i++) {
                     random.nextBytes(value);
                     keys.put("large/" + i % 8, value);

@@ -2,7 +2,7 @@ package dev.quorate.tests.archive;
 
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.etcd.KeyValues;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -20,26 +20,26 @@ final class Load implements AutoCloseable {
     private static final Duration DEADLINE = Duration.ofSeconds(5);
     private static final int WRITERS = 2;
 
-    private final KeyValues keys;
+    private final KeyValueClient keys;
     private final ExecutorService writers = Executors.newVirtualThreadPerTaskExecutor();
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final AtomicInteger next = new AtomicInteger();
     private final AtomicBoolean begun = new AtomicBoolean();
     private final ConcurrentSkipListMap<Long, String> acknowledged = new ConcurrentSkipListMap<>();
 
-    private Load(KeyValues keys) {
+    private Load(KeyValueClient keys) {
         this.keys = keys;
     }
 
     static Load on(ArchiveBench bench, List<Endpoint> endpoints) throws EtcdException {
-        var load = new Load(KeyValues.of(endpoints, bench.cluster.tls(), DEADLINE));
+        var load = new Load(KeyValueClient.of(endpoints, bench.cluster.tls(), DEADLINE));
         load.begin();
         return load;
     }
 
     /// One that is yet to begin.
     static Load later(ArchiveBench bench) throws EtcdException {
-        return new Load(KeyValues.of(bench.endpoints(), bench.cluster.tls(), DEADLINE));
+        return new Load(KeyValueClient.of(bench.endpoints(), bench.cluster.tls(), DEADLINE));
     }
 
     /// Begins to write; does nothing when it writes already.

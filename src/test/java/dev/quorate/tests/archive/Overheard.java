@@ -1,10 +1,10 @@
 package dev.quorate.tests.archive;
 
-import dev.quorate.manager.etcd.ChangeStream;
-import dev.quorate.manager.etcd.ChangeStream.Message.Changed;
-import dev.quorate.manager.etcd.Changes;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.WatchClient;
+import dev.quorate.manager.etcd.WatchStream;
+import dev.quorate.manager.etcd.WatchStream.Message.Changed;
 
 import java.time.Duration;
 import java.util.Optional;
@@ -14,14 +14,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /// What an archiver hears of its members, as they say it; remembers whom it follows, and where etcd
 /// had to split a revision over two messages.
-final class Overheard implements Changes {
-    private final Changes members;
+final class Overheard implements WatchClient {
+    private final WatchClient members;
     private final AtomicInteger splitRevisions = new AtomicInteger();
     private final AtomicInteger cutsBetweenFragments = new AtomicInteger();
     private volatile Optional<Endpoint> followed = Optional.empty();
 
     /// @param members stay the caller's to close
-    Overheard(Changes members) {
+    Overheard(WatchClient members) {
         this.members = members;
     }
 
@@ -41,18 +41,18 @@ final class Overheard implements Changes {
     }
 
     @Override
-    public ChangeStream watch(Endpoint endpoint, long startRevision, Duration deadline)
+    public WatchStream watch(Endpoint endpoint, long startRevision, Duration deadline)
             throws EtcdException, InterruptedException {
         var watch = members.watch(endpoint, startRevision, deadline);
         followed = Optional.of(endpoint);
         return new Watch(watch);
     }
 
-    private final class Watch implements ChangeStream {
-        private final ChangeStream watch;
+    private final class Watch implements WatchStream {
+        private final WatchStream watch;
         private long unfinished;
 
-        Watch(ChangeStream watch) {
+        Watch(WatchStream watch) {
             this.watch = watch;
         }
 

@@ -1,7 +1,7 @@
 package dev.quorate.tests.archive;
 
-import dev.quorate.manager.etcd.ClientTls;
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.grpc.ClientTls;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;

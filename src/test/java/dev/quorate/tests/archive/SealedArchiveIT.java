@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.backup.archive.Scratch;
-import dev.quorate.backup.capture.ArchiverStatus.State;
-import dev.quorate.backup.seal.Identities;
-import dev.quorate.backup.seal.Recipients;
-import dev.quorate.manager.state.DurableFile;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.status.ArchiverStatus.State;
+import dev.quorate.manager.state.file.DurableFile;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,13 +39,13 @@ class SealedArchiveIT {
         shell.run("age-keygen -o '%s'; age-keygen -o '%s'".formatted(identity, others));
     }
 
-    private Recipients recipients(Path of) throws Exception {
-        return new Recipients(List.of(shell.run("age-keygen -y '%s'".formatted(of)).strip()));
+    private AgeRecipients recipients(Path of) throws Exception {
+        return new AgeRecipients(List.of(shell.run("age-keygen -y '%s'".formatted(of)).strip()));
     }
 
     private ArchiveBench bench() throws Exception {
         return ArchiveBench.sealed(
-                root, VERSION, 1, recipients(identity), Identities.read(identity));
+                root, VERSION, 1, recipients(identity), AgeIdentities.read(identity));
     }
 
     @Test
@@ -109,9 +109,9 @@ class SealedArchiveIT {
 
     private void expectOthersAreRefused(ArchiveBench bench) throws Exception {
         var catalogue = bench.catalogue();
-        for (var wrong : List.of(Identities.NONE, Identities.read(others))) {
+        for (var wrong : List.of(AgeIdentities.NONE, AgeIdentities.read(others))) {
             var log = bench.log.openedBy(wrong);
-            var scratch = Scratch.at(Files.createDirectories(root.resolve("scratch")));
+            var scratch = ScratchDirectory.at(Files.createDirectories(root.resolve("scratch")));
             try (var cursor = log.read(catalogue, bench.lineage, 1, scratch)) {
                 assertThatThrownBy(cursor::nextRevision)
                         .isInstanceOfSatisfying(

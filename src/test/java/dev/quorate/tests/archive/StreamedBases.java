@@ -1,14 +1,14 @@
 package dev.quorate.tests.archive;
 
-import dev.quorate.backup.archive.Manifest;
-import dev.quorate.backup.archive.Publisher;
-import dev.quorate.backup.archive.TransferListener;
-import dev.quorate.backup.capture.Bases;
+import dev.quorate.backup.archiver.BaseSnapshots;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.repository.SnapshotUploader;
 import dev.quorate.backup.snapshot.SnapshotFile;
-import dev.quorate.backup.snapshot.TrailerRule;
-import dev.quorate.backup.snapshot.Verification;
+import dev.quorate.backup.snapshot.SnapshotVerdict;
+import dev.quorate.backup.snapshot.bolt.TrailerRule;
+import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.etcd.Probe;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +20,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 
 /// Snapshots of a bench's cluster, as `backup now` takes them of a managed one.
-record StreamedBases(ArchiveSide side) implements Bases {
+record StreamedBases(ArchiveSide side) implements BaseSnapshots {
     private static final Duration DEADLINE = Duration.ofSeconds(20);
 
     @Override
@@ -54,17 +54,17 @@ record StreamedBases(ArchiveSide side) implements Bases {
                 manifest.takenAt());
     }
 
-    private Manifest publish(Path file, Instant takenAt, Probe.Status member, long revision)
+    private Manifest publish(Path file, Instant takenAt, EndpointProbe.Status member, long revision)
             throws IOException, InterruptedException {
         try (var snapshot = SnapshotFile.open(file)) {
             if (!(snapshot.verify(TrailerRule.REQUIRED)
-                    instanceof Verification.Sound(var report))) {
+                    instanceof SnapshotVerdict.Sound(var report))) {
                 throw new IOException("the snapshot is not sound");
             }
             return side.backups()
                     .publish(
                             file,
-                            new Publisher.Draft(
+                            new SnapshotUploader.Draft(
                                     "uid",
                                     side.current(),
                                     "%016x".formatted(member.clusterId()),
@@ -74,9 +74,9 @@ record StreamedBases(ArchiveSide side) implements Bases {
                                     "test",
                                     takenAt,
                                     side.recipients(),
-                                    () -> new Publisher.Checked(report, List.of())),
+                                    () -> new SnapshotUploader.Checked(report, List.of())),
                             side.key(),
-                            new Publisher.Surroundings(
+                            new SnapshotUploader.Surroundings(
                                     () -> {}, InstantSource.system(), TransferListener.none()));
         }
     }

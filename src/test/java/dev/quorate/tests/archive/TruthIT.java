@@ -3,17 +3,17 @@ package dev.quorate.tests.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.quorate.backup.archive.Evidence.Sampled;
-import dev.quorate.backup.archive.HashMark;
-import dev.quorate.backup.archive.Level;
-import dev.quorate.backup.archive.LogCatalogue;
-import dev.quorate.backup.archive.LogCatalogue.Entry;
-import dev.quorate.backup.archive.Scratch;
-import dev.quorate.backup.archive.Segment;
-import dev.quorate.backup.archive.TransferListener;
-import dev.quorate.backup.verify.Looker;
-import dev.quorate.backup.verify.Verifier;
-import dev.quorate.backup.verify.Verifier.Verdict;
+import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.log.LogCatalog.Entry;
+import dev.quorate.backup.log.segment.HashKvSample;
+import dev.quorate.backup.log.segment.Segment;
+import dev.quorate.backup.verify.BackupVerifier;
+import dev.quorate.backup.verify.BackupVerifier.Verdict;
+import dev.quorate.backup.verify.VerifyOptions;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -65,9 +65,9 @@ class TruthIT {
             var verdict = verify(bench, bench.catalogue());
 
             assertThat(verdict.problem()).isEmpty();
-            assertThat(verdict.level()).isEqualTo(Level.TRUE);
+            assertThat(verdict.level()).isEqualTo(VerificationLevel.HASHKV);
             var backup = bench.backups.catalogue().backups().getFirst();
-            assertThat(backup.level()).isEqualTo(Level.TRUE);
+            assertThat(backup.level()).isEqualTo(VerificationLevel.HASHKV);
             assertThat(backup.evidence())
                     .get()
                     .isInstanceOfSatisfying(
@@ -92,17 +92,17 @@ class TruthIT {
                                 .anyMatch(mark -> mark.revision() > after));
     }
 
-    private Verdict verify(ArchiveBench bench, LogCatalogue catalogue) throws Exception {
-        return new Verifier(
+    private Verdict verify(ArchiveBench bench, LogCatalog catalogue) throws Exception {
+        return new BackupVerifier(
                         bench.backups,
                         bench.key.verifyingKey(),
-                        new Looker(
+                        new VerifyOptions(
                                 Optional.of(bench.key), "test", InstantSource.system(), () -> {}))
                 .with(bench.log, catalogue)
                 .verify(
                         bench.backups.catalogue().backups().getFirst(),
-                        Level.TRUE,
-                        Scratch.at(Files.createDirectories(root.resolve("scratch"))),
+                        VerificationLevel.HASHKV,
+                        ScratchDirectory.at(Files.createDirectories(root.resolve("scratch"))),
                         TransferListener.none());
     }
 
@@ -116,7 +116,7 @@ class TruthIT {
                 var alone = withMarks(catalogue, entry, entry.segment().marks());
                 assertThat(verify(bench, alone).level())
                         .as(entry.segment().marks().toString())
-                        .isEqualTo(Level.TRUE);
+                        .isEqualTo(VerificationLevel.HASHKV);
             }
         }
     }
@@ -134,14 +134,14 @@ class TruthIT {
         var alone = verify(bench, withMarks(catalogue, entry, wrong.subList(0, 1)));
         var verdict = verify(bench, withMarks(catalogue, entry, wrong));
 
-        assertThat(verdict.level()).isEqualTo(Level.DAMAGED);
+        assertThat(verdict.level()).isEqualTo(VerificationLevel.DAMAGED);
         assertThat(verdict.problem()).get().asString().contains("HashKV");
-        assertThat(alone.level()).isEqualTo(Level.SOUND);
+        assertThat(alone.level()).isEqualTo(VerificationLevel.STRUCTURE);
         assertThat(alone.problem()).get().asString().contains("the only member that was asked");
     }
 
     /// Of two members at one revision; empty where no two were asked.
-    private static List<HashMark> wrongOnes(Entry entry) {
+    private static List<HashKvSample> wrongOnes(Entry entry) {
         var marks = entry.segment().marks();
         return marks.stream()
                 .filter(mark ->
@@ -154,15 +154,15 @@ class TruthIT {
                 .toList();
     }
 
-    private static HashMark wrong(HashMark mark) {
-        return new HashMark(
+    private static HashKvSample wrong(HashKvSample mark) {
+        return new HashKvSample(
                 mark.member(), mark.revision(), mark.compactRevision(), mark.hash() ^ 1, mark.at());
     }
 
     /// A catalogue in which this segment alone has samples.
-    private static LogCatalogue withMarks(
-            LogCatalogue catalogue, Entry chosen, List<HashMark> marks) {
-        return new LogCatalogue(
+    private static LogCatalog withMarks(
+            LogCatalog catalogue, Entry chosen, List<HashKvSample> marks) {
+        return new LogCatalog(
                 catalogue.cluster(),
                 catalogue.segments().stream()
                         .map(entry ->
@@ -177,7 +177,7 @@ class TruthIT {
                 catalogue.unusable());
     }
 
-    private static Segment marked(Segment segment, List<HashMark> marks) {
+    private static Segment marked(Segment segment, List<HashKvSample> marks) {
         return new Segment(
                 segment.lineage(),
                 segment.first(),

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Failure;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.Watcher;
-import dev.quorate.manager.release.EtcdReleases;
+import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.release.Machine;
-import dev.quorate.manager.state.Home;
+import dev.quorate.manager.release.install.EtcdReleases;
+import dev.quorate.manager.state.file.StateDirectory;
 import dev.quorate.tests.chaos.MortalClock.Died;
 import dev.quorate.tests.fixture.InProcess;
 import dev.quorate.tests.fixture.Leftovers;
@@ -239,12 +239,12 @@ final class Sweep {
 
     /// Does what a daemon does, until the cluster is whole without the victim.
     private void watch(InstantSource clock, JsonNode victim) throws Exception {
-        var home = Home.open(quorate.home());
+        var home = StateDirectory.open(quorate.home());
         var releases = new EtcdReleases(Machine.current(), Clock.systemUTC());
         var until = System.nanoTime() + DEADLINE.toNanos();
         try (var watcher =
-                Watcher.over(
-                        Cluster.open(home, home.cluster(healed).orElseThrow(), clock).works(),
+                ClusterReconciler.over(
+                        Cluster.open(home, home.cluster(healed).orElseThrow(), clock).context(),
                         alone(),
                         version -> releases.obtain(version, _ -> {}))) {
             while (!healed(victim)) {
@@ -254,8 +254,8 @@ final class Sweep {
         }
     }
 
-    private static Watcher.Watch alone() {
-        return new Watcher.Watch() {
+    private static ClusterReconciler.Watch alone() {
+        return new ClusterReconciler.Watch() {
             @Override
             public void check() {}
 
@@ -282,7 +282,12 @@ final class Sweep {
     /// Whether no operation was left in the middle.
     private boolean closed(String name) {
         try {
-            return Home.open(quorate.home()).cluster(name).orElseThrow().journal().open().isEmpty();
+            return StateDirectory.open(quorate.home())
+                    .cluster(name)
+                    .orElseThrow()
+                    .journal()
+                    .open()
+                    .isEmpty();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -47,14 +47,14 @@ class DocumentationTest {
     /// What is refused to typed commands alone, and words that are no codes.
     private static final Set<String> NEVER_THE_DAEMONS =
             Set.of(
-                    "ASIDE_NOT_FOUND",
+                    "QUARANTINE_NOT_FOUND",
                     "FIRST_START_LOST",
                     "HOST_UNREACHABLE",
                     "LC_ALL",
-                    "LIVES_ELSEWHERE",
+                    "STALE_DATA_COPY",
                     "MEMBER",
                     "NOT_A_MEMBER",
-                    "NOT_ASSEMBLED",
+                    "BOOTSTRAP_TIMEOUT",
                     "NO_LEADER",
                     "NO_SUCCESSOR",
                     "PATH",

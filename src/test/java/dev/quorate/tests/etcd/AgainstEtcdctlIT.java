@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
 import dev.quorate.manager.etcd.Etcd.MembershipChange;
 import dev.quorate.manager.etcd.Etcd.Refusal;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.etcd.GrpcEtcd;
 import dev.quorate.manager.etcd.MemberList.EtcdMember;
-import dev.quorate.manager.etcd.Probe;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.etcd.grpc.GrpcEtcd;
+import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;
 import dev.quorate.tests.fixture.EtcdPrograms;
@@ -215,9 +215,9 @@ class AgainstEtcdctlIT {
         return statusByEtcdctl(member).member();
     }
 
-    private Probe.Status statusByEtcdctl(EtcdProcess member) throws Exception {
+    private EndpointProbe.Status statusByEtcdctl(EtcdProcess member) throws Exception {
         var status = json(member, "endpoint", "status").get(0).get("Status");
-        return new Probe.Status(
+        return new EndpointProbe.Status(
                 id(status.at("/header/cluster_id")),
                 new MemberId(id(status.at("/header/member_id"))),
                 Optional.of(new MemberId(id(status.get("leader")))),

@@ -2,7 +2,7 @@ package dev.quorate.tests.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.etcd.GrpcEtcd;
+import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.tests.fixture.EtcdProcesses;
 import dev.quorate.tests.fixture.EtcdPrograms;
 

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.certs.ClusterPki;
-import dev.quorate.manager.etcd.ClientTls;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
 import dev.quorate.manager.etcd.Etcd.MembershipChange;
 import dev.quorate.manager.etcd.Etcd.Refusal;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.etcd.GrpcEtcd;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.etcd.grpc.ClientTls;
+import dev.quorate.manager.etcd.grpc.GrpcEtcd;
+import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;
 import dev.quorate.tests.fixture.EtcdPrograms;

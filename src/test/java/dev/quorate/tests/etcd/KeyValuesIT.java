@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.etcd.KeyValues;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;
 import dev.quorate.tests.fixture.EtcdPrograms;
@@ -31,7 +31,7 @@ class KeyValuesIT {
     @FieldSource("VERSIONS")
     void readsWhatItWrote(String version, @TempDir Path directory) throws Exception {
         try (var cluster = EtcdProcesses.start(EtcdPrograms.of(version), directory, 1);
-                var keys = KeyValues.of(endpoints(cluster), cluster.tls(), DEADLINE)) {
+                var keys = KeyValueClient.of(endpoints(cluster), cluster.tls(), DEADLINE)) {
             assertThat(keys.count("")).isZero();
             var first = keys.put("a/1", bytes("one"));
             assertThat(keys.put("a/2", bytes("two"))).isEqualTo(first + 1);
@@ -60,7 +60,7 @@ class KeyValuesIT {
     @Test
     void readsAllKeysPageByPage(@TempDir Path directory) throws Exception {
         try (var cluster = EtcdProcesses.start(EtcdPrograms.of("3.6.16"), directory, 1);
-                var keys = KeyValues.of(endpoints(cluster), cluster.tls(), DEADLINE)) {
+                var keys = KeyValueClient.of(endpoints(cluster), cluster.tls(), DEADLINE)) {
             for (int i = 0; i < 300; i++) {
                 keys.put("k/%03d".formatted(i), bytes("v" + i));
             }
@@ -82,9 +82,9 @@ class KeyValuesIT {
     void everyCallEnds(@TempDir Path directory) throws Exception {
         var deadline = Duration.ofSeconds(2);
         try (var cluster = EtcdProcesses.start(EtcdPrograms.of("3.6.16"), directory, 1);
-                var keys = KeyValues.of(endpoints(cluster), cluster.tls(), deadline);
+                var keys = KeyValueClient.of(endpoints(cluster), cluster.tls(), deadline);
                 var nobody =
-                        KeyValues.of(
+                        KeyValueClient.of(
                                 List.of(new Endpoint("127.0.0.1", Ports.free())),
                                 cluster.tls(),
                                 deadline)) {

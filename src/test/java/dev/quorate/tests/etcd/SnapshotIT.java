@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.etcd.GrpcEtcd;
-import dev.quorate.manager.etcd.KeyValues;
+import dev.quorate.manager.etcd.grpc.GrpcEtcd;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.tests.fixture.EtcdProcesses;
 import dev.quorate.tests.fixture.EtcdPrograms;
 import dev.quorate.tests.fixture.Relay;
@@ -45,7 +45,7 @@ class SnapshotIT {
         var random = new Random(1);
         var value = new byte[VALUE_BYTES];
         try (var keys =
-                KeyValues.of(List.of(cluster.member(1).endpoint()), cluster.tls(), DEADLINE)) {
+                KeyValueClient.of(List.of(cluster.member(1).endpoint()), cluster.tls(), DEADLINE)) {
             for (var number = 0; number < VALUES; number++) {
                 random.nextBytes(value);
                 keys.put("large-" + number, value);

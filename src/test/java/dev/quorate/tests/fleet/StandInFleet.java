@@ -2,18 +2,18 @@ package dev.quorate.tests.fleet;
 
 import dev.quorate.certs.AlternativeName;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.Clusters;
+import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.ClusterSpec.ObjectiveSettings;
-import dev.quorate.manager.spec.EtcdVersion;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.LocalClusterSpec;
-import dev.quorate.manager.spec.MemberId;
-import dev.quorate.manager.spec.PortPair;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.local.PortPair;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.Home;
+import dev.quorate.manager.state.file.StateDirectory;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -41,18 +41,19 @@ final class StandInFleet {
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
     private static final int START_TICKS = 19;
 
-    private final Home home;
+    private final StateDirectory home;
     private final List<AutoCloseable> servers = new ArrayList<>();
     private int nextPort;
 
-    private StandInFleet(Home home, int firstPort) {
+    private StandInFleet(StateDirectory home, int firstPort) {
         this.home = home;
         this.nextPort = firstPort;
     }
 
     public static void main(String[] arguments) throws Exception {
         var fleet =
-                new StandInFleet(Home.open(Path.of(arguments[0])), Integer.parseInt(arguments[2]));
+                new StandInFleet(
+                        StateDirectory.open(Path.of(arguments[0])), Integer.parseInt(arguments[2]));
         for (int i = 0; i < Integer.parseInt(arguments[1]); i++) {
             fleet.found("fleet-%03d".formatted(i), i < Integer.parseInt(arguments[3]));
         }
@@ -78,9 +79,9 @@ final class StandInFleet {
                                         MEMBERS,
                                         EtcdVersion.DEFAULT,
                                         home.root().resolve("data").resolve(name)));
-        var clusters = new Clusters(home, InstantSource.system(), new SecureRandom());
+        var clusters = new ClusterRegistry(home, InstantSource.system(), new SecureRandom());
         try (var cluster = clusters.prepare(spec, "", Optional.empty())) {
-            cluster.home().write(cluster.record().in(State.ACTIVE));
+            cluster.state().write(cluster.record().in(State.ACTIVE));
             for (int i = 0; i < MEMBERS; i++) {
                 member(cluster, spec, i, frozen && i == MEMBERS - 1);
             }

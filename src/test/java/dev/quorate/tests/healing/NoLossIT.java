@@ -2,8 +2,8 @@ package dev.quorate.tests.healing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.spec.MemberId;
-import dev.quorate.manager.state.Home;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.file.StateDirectory;
 import dev.quorate.tests.fixture.Disk;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
@@ -68,7 +68,7 @@ class NoLossIT {
 
     /// The applied index of a member that the daemon has recorded.
     private static long seen(MemberId id) throws IOException {
-        var home = Home.open(QUORATE.home()).cluster("noloss").orElseThrow();
+        var home = StateDirectory.open(QUORATE.home()).cluster("noloss").orElseThrow();
         return home.appliedIndexes().getOrDefault(id, 0L);
     }
 
@@ -182,7 +182,7 @@ class NoLossIT {
             Watched.signal(pid, "STOP");
         }
         try {
-            var refusal = watched.awaitRefusal("QUORUM_UNSEEN");
+            var refusal = watched.awaitRefusal("QUORUM_UNCONFIRMED");
             assertThat(refusal.path("reason").asString()).contains("so nothing is done");
             assertThat(refusal.path("remedy").asString())
                     .contains("quorate cluster status -c noloss");

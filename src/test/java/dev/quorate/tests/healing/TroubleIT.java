@@ -150,7 +150,7 @@ class TroubleIT {
                             decision.path("code").asString("").equals("CRASH_LOOP")
                                     && decision.path("reason").asString().contains("disk full"));
             assertThat(frozen.path("reason").asString()).contains("MiB are free in");
-            assertThat(frozen.path("remedy").asString()).contains("quorate member aside list");
+            assertThat(frozen.path("remedy").asString()).contains("quorate member quarantine list");
             assertThat(stepsButStarts()).isEqualTo(steps);
 
             one.free();

@@ -72,7 +72,8 @@ class AgainstEtcdctlIT {
         quorate.typed("cluster", "destroy", "same", "--confirm", "same");
         assertThat(quorate.memberProcesses()).isEmpty();
         Leftovers.expectNone(cluster, List.of());
-        var asides = quorate.done("member", "aside", "list", "-c", "same", "-o", "json").json();
+        var asides =
+                quorate.done("member", "quarantine", "list", "-c", "same", "-o", "json").json();
         assertThat(asides.path("items").size()).isEqualTo(3);
     }
 

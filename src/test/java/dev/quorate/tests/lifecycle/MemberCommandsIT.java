@@ -70,14 +70,14 @@ class MemberCommandsIT {
 
     private void purgesWhatWasSetAside() {
         var aside =
-                quorate.done("member", "aside", "list", "-c", NAME, "-o", "json")
+                quorate.done("member", "quarantine", "list", "-c", NAME, "-o", "json")
                         .json()
                         .path("items")
                         .path(0);
 
         quorate.done(
                 "member",
-                "aside",
+                "quarantine",
                 "purge",
                 aside.path("host").asString(),
                 aside.path("name").asString(),
@@ -86,7 +86,7 @@ class MemberCommandsIT {
                 "--confirm",
                 NAME);
 
-        assertThat(quorate.done("member", "aside", "list", "-c", NAME).out())
+        assertThat(quorate.done("member", "quarantine", "list", "-c", NAME).out())
                 .doesNotContain(aside.path("name").asString());
     }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.state.Home;
+import dev.quorate.manager.state.file.StateDirectory;
 import dev.quorate.tests.fixture.InProcess;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.Writer;
@@ -80,7 +80,7 @@ class RenewalIT {
 
     /// The authorities of a new cluster are an hour old, and of these less than a third is left.
     private void issueWhatIsDue(String name) throws IOException {
-        var home = Home.open(quorate.home());
+        var home = StateDirectory.open(quorate.home());
         try (var cluster =
                 Cluster.open(home, home.cluster(name).orElseThrow(), InstantSource.system())) {
             for (var host : cluster.spec().hosts()) {

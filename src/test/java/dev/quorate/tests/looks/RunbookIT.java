@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.etcd.KeyValues;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.Observer;
-import dev.quorate.manager.state.DurableFile;
-import dev.quorate.manager.state.Home;
+import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.manager.state.file.StateDirectory;
 import dev.quorate.tests.fixture.InProcess;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.S3Server;
@@ -319,12 +319,12 @@ class RunbookIT {
     }
 
     private static void expectKey(InProcess manager, String name, String key) throws Exception {
-        var home = Home.open(manager.home());
+        var home = StateDirectory.open(manager.home());
         try (var cluster =
                         Cluster.open(
                                 home, home.cluster(name).orElseThrow(), InstantSource.system());
                 var keys =
-                        KeyValues.of(
+                        KeyValueClient.of(
                                 cluster.spec().hosts().stream().map(Observer::endpoint).toList(),
                                 Cluster.tls(cluster.pki()),
                                 DEADLINE)) {

@@ -3,18 +3,18 @@ package dev.quorate.tests.looks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.quorate.backup.capture.ArchiveSettings;
-import dev.quorate.backup.capture.ArchiverStatus.State;
-import dev.quorate.backup.capture.ClusterArchiver;
+import dev.quorate.backup.archiver.ArchiveSettings;
+import dev.quorate.backup.archiver.ClusterArchiver;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.status.ArchiverStatus.State;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
-import dev.quorate.backup.store.Stores;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.etcd.KeyValues;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.Observer;
-import dev.quorate.manager.spec.StoreAddress;
-import dev.quorate.manager.state.Home;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.file.StateDirectory;
 import dev.quorate.tests.fixture.EtcdProcesses;
 import dev.quorate.tests.fixture.EtcdPrograms;
 import dev.quorate.tests.fixture.Etcdctl;
@@ -36,7 +36,7 @@ final class Watched implements AutoCloseable {
 
     final InProcess quorate;
     final Cluster cluster;
-    final KeyValues keys;
+    final KeyValueClient keys;
     final BackupStore store;
     private final ClusterArchiver archiver;
     private final Thread thread;
@@ -44,7 +44,7 @@ final class Watched implements AutoCloseable {
     private Watched(
             InProcess quorate,
             Cluster cluster,
-            KeyValues keys,
+            KeyValueClient keys,
             BackupStore store,
             ClusterArchiver archiver) {
         this.quorate = quorate;
@@ -65,11 +65,11 @@ final class Watched implements AutoCloseable {
         var command = new ArrayList<>(List.of("cluster", "create", NAME));
         command.addAll(List.of(create));
         quorate.done(command.toArray(String[]::new));
-        var manager = Home.open(home);
+        var manager = StateDirectory.open(home);
         var cluster =
                 Cluster.open(manager, manager.cluster(NAME).orElseThrow(), InstantSource.system());
         var keys =
-                KeyValues.of(
+                KeyValueClient.of(
                         cluster.spec().hosts().stream().map(Observer::endpoint).toList(),
                         Cluster.tls(cluster.pki()),
                         DEADLINE);

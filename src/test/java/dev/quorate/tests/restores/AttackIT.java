@@ -3,7 +3,7 @@ package dev.quorate.tests.restores;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.certs.SigningKey;
-import dev.quorate.manager.state.DurableFile;
+import dev.quorate.manager.state.file.DurableFile;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.InProcess;
 

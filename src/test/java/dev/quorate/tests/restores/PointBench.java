@@ -3,25 +3,25 @@ package dev.quorate.tests.restores;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.quorate.backup.archive.Backups;
-import dev.quorate.backup.archive.ChangeLog;
-import dev.quorate.backup.capture.ArchiveSettings;
-import dev.quorate.backup.capture.ArchiverStatus.State;
-import dev.quorate.backup.capture.ClusterArchiver;
-import dev.quorate.backup.snapshot.Rebuild;
+import dev.quorate.backup.archiver.ArchiveSettings;
+import dev.quorate.backup.archiver.ClusterArchiver;
+import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.snapshot.rebuild.Rebuild;
+import dev.quorate.backup.status.ArchiverStatus.State;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
-import dev.quorate.backup.store.Stores;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.Endpoint;
-import dev.quorate.manager.etcd.KeyValues;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.Observer;
-import dev.quorate.manager.spec.StoreAddress;
-import dev.quorate.manager.state.Home;
-import dev.quorate.restore.choose.Holdings;
-import dev.quorate.restore.choose.Route;
-import dev.quorate.restore.rebuild.Archive;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.restore.plan.RestorableCatalog;
+import dev.quorate.restore.plan.RestoreChain;
+import dev.quorate.restore.rebuild.RestoreSource;
 import dev.quorate.tests.fixture.EtcdPrograms;
 import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.InProcess;
@@ -103,7 +103,7 @@ final class PointBench implements AutoCloseable {
     }
 
     private static Cluster open(Path root, String name) throws IOException {
-        var home = Home.open(root);
+        var home = StateDirectory.open(root);
         return Cluster.open(home, home.cluster(name).orElseThrow(), InstantSource.system());
     }
 
@@ -212,7 +212,7 @@ final class PointBench implements AutoCloseable {
     /// @return its revision
     long put(String key, byte[] value) throws Exception {
         var tls = Cluster.tls(cluster.pki());
-        try (var keys = KeyValues.of(List.of(endpoint(cluster)), tls, DEADLINE)) {
+        try (var keys = KeyValueClient.of(List.of(endpoint(cluster)), tls, DEADLINE)) {
             return keys.put(key, value);
         }
     }
@@ -319,9 +319,9 @@ final class PointBench implements AutoCloseable {
     }
 
     /// What restores draw from.
-    Archive archived() throws IOException {
+    RestoreSource archived() throws IOException {
         var log = ChangeLog.open(store, "dev", cluster.pki().signer().verifyingKey());
-        return new Archive(Backups.open(store, "dev"), log, log.catalogue());
+        return new RestoreSource(BackupRepository.open(store, "dev"), log, log.catalogue());
     }
 
     /// The file of the segment that has a revision.
@@ -335,10 +335,10 @@ final class PointBench implements AutoCloseable {
     }
 
     /// The way to a revision.
-    Route route(long revision) throws IOException {
+    RestoreChain route(long revision) throws IOException {
         var archive = archived();
         var holdings =
-                new Holdings(
+                new RestorableCatalog(
                         archive.backups().catalogue(),
                         archive.catalogue(),
                         Optional.of(cluster.pki().signer().verifyingKey()));
@@ -350,7 +350,7 @@ final class PointBench implements AutoCloseable {
         archiveNoMore();
         cluster.close();
         store.close();
-        for (var name : Home.open(manager.home()).clusters()) {
+        for (var name : StateDirectory.open(manager.home()).clusters()) {
             manager.run("cluster", "destroy", name, "--confirm", name);
         }
     }

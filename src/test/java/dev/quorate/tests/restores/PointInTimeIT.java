@@ -3,19 +3,20 @@ package dev.quorate.tests.restores;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.backup.archive.HashMark;
-import dev.quorate.backup.archive.LogCatalogue.Entry;
-import dev.quorate.backup.archive.Scratch;
-import dev.quorate.backup.archive.Segment;
-import dev.quorate.backup.archive.TransferListener;
-import dev.quorate.manager.spec.EtcdVersion;
-import dev.quorate.manager.spec.MemberId;
-import dev.quorate.restore.choose.Route;
-import dev.quorate.restore.rebuild.Bump;
-import dev.quorate.restore.rebuild.Materials;
-import dev.quorate.restore.rebuild.RebuiltStore;
-import dev.quorate.restore.rebuild.Shape;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.log.LogCatalog.Entry;
+import dev.quorate.backup.log.segment.HashKvSample;
+import dev.quorate.backup.log.segment.Segment;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.restore.plan.RestoreChain;
+import dev.quorate.restore.rebuild.RebuildOptions;
+import dev.quorate.restore.rebuild.RebuiltSnapshot;
+import dev.quorate.restore.rebuild.RevisionBump;
+import dev.quorate.restore.rebuild.StagedInputs;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.EtcdPrograms;
 
@@ -363,7 +364,8 @@ class PointInTimeIT {
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> written(target, PointInTimeIT::ofOtherData))
                 .satisfies(refusal ->
-                        assertThat(refusal.code()).isEqualTo("ARCHIVE_CONTRADICTS_CLUSTER"));
+                        assertThat(refusal.code())
+                                .isEqualTo(ErrorCode.ARCHIVE_CONTRADICTS_CLUSTER));
         assertThat(target).doesNotExist();
     }
 
@@ -380,11 +382,11 @@ class PointInTimeIT {
     }
 
     /// @param answered makes the samples of a segment of what they were
-    private static RebuiltStore written(Path target, UnaryOperator<List<HashMark>> answered)
+    private static RebuiltSnapshot written(Path target, UnaryOperator<List<HashKvSample>> answered)
             throws Exception {
         var route = bench.route(deletedAt);
         var told =
-                new Route(
+                new RestoreChain(
                         route.base(),
                         route.revision(),
                         route.segments().stream()
@@ -394,20 +396,21 @@ class PointInTimeIT {
                                                 entry.name(),
                                                 withAnswers(entry.segment(), answered)))
                                 .toList());
-        var scratch = Scratch.at(Files.createDirectories(target.resolveSibling("scratch")));
+        var scratch =
+                ScratchDirectory.at(Files.createDirectories(target.resolveSibling("scratch")));
         try (var materials =
-                Materials.fetch(bench.archived(), told, scratch, TransferListener.none())) {
-            return RebuiltStore.write(
+                StagedInputs.fetch(bench.archived(), told, scratch, TransferListener.none())) {
+            return RebuiltSnapshot.write(
                     materials,
-                    new Shape(Bump.leftOut(), false, EtcdVersion.parse(VERSION)),
+                    new RebuildOptions(RevisionBump.leftOut(), false, EtcdVersion.parse(VERSION)),
                     target);
         }
     }
 
-    private static List<HashMark> ofOtherData(List<HashMark> marks) {
+    private static List<HashKvSample> ofOtherData(List<HashKvSample> marks) {
         return marks.stream()
                 .map(mark ->
-                        new HashMark(
+                        new HashKvSample(
                                 new MemberId(mark.member().value() + 1),
                                 mark.revision(),
                                 mark.compactRevision(),
@@ -416,7 +419,8 @@ class PointInTimeIT {
                 .toList();
     }
 
-    private static Segment withAnswers(Segment segment, UnaryOperator<List<HashMark>> answered) {
+    private static Segment withAnswers(
+            Segment segment, UnaryOperator<List<HashKvSample>> answered) {
         return new Segment(
                 segment.lineage(),
                 segment.first(),

@@ -2,12 +2,12 @@ package dev.quorate.tests.restores;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.store.Stores;
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.etcd.KeyValues;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.Observer;
-import dev.quorate.manager.spec.StoreAddress;
-import dev.quorate.manager.state.Home;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.file.StateDirectory;
 import dev.quorate.tests.fixture.EtcdPrograms;
 import dev.quorate.tests.fixture.InProcess;
 import dev.quorate.tests.fixture.MemberProcess;
@@ -67,12 +67,12 @@ class RestoreIT {
     }
 
     private static Cluster open(InProcess manager, String name) throws Exception {
-        var home = Home.open(manager.home());
+        var home = StateDirectory.open(manager.home());
         return Cluster.open(home, home.cluster(name).orElseThrow(), InstantSource.system());
     }
 
-    private static KeyValues values(Cluster cluster) throws Exception {
-        return KeyValues.of(
+    private static KeyValueClient values(Cluster cluster) throws Exception {
+        return KeyValueClient.of(
                 cluster.spec().hosts().stream().map(Observer::endpoint).toList(),
                 Cluster.tls(cluster.pki()),
                 DEADLINE);

@@ -2,14 +2,14 @@ package dev.quorate.tests.snapshots;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.cli.Environment;
 import dev.quorate.cli.Main;
+import dev.quorate.cli.command.Environment;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.Endpoint;
-import dev.quorate.manager.etcd.KeyValues;
-import dev.quorate.manager.state.DurableFile;
-import dev.quorate.manager.state.Holds.Role;
-import dev.quorate.manager.state.Home;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.manager.state.file.StateDirectory;
 import dev.quorate.tests.fixture.EtcdPrograms;
 import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.FaultyProxy;
@@ -66,7 +66,7 @@ class BackupIT {
     @BeforeAll
     static void create() throws Exception {
         quorate("cluster", "create", "dev", "--local", "1", "--etcd-version", VERSION).expect(0);
-        var home = Home.open(root.resolve("home"));
+        var home = StateDirectory.open(root.resolve("home"));
         cluster = Cluster.open(home, home.cluster("dev").orElseThrow(), InstantSource.system());
         var host = cluster.spec().hosts().getFirst();
         endpoint = new Endpoint(host.address(), host.clientPort());
@@ -135,7 +135,7 @@ class BackupIT {
 
     private static void put(String prefix, int keys) throws Exception {
         var tls = Cluster.tls(cluster.pki());
-        try (var values = KeyValues.of(List.of(endpoint), tls, DEADLINE)) {
+        try (var values = KeyValueClient.of(List.of(endpoint), tls, DEADLINE)) {
             for (int i = 0; i < keys; i++) {
                 values.put(prefix + "/" + i, ("value " + i).getBytes(StandardCharsets.UTF_8));
             }
@@ -388,7 +388,7 @@ class BackupIT {
     @Test
     void twoAtOnceAreOne() throws Exception {
         var store = directoryStore("held");
-        try (var _ = cluster.hold(Role.BACKUP, "backup now -c dev", "somebody")) {
+        try (var _ = cluster.lock(Role.BACKUP, "backup now -c dev", "somebody")) {
             var second = quorate(with(store, "backup", "now", "-c", "dev")).expect(9);
 
             assertThat(second.err()).contains("backup now -c dev by somebody");

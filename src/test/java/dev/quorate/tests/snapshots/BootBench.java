@@ -2,12 +2,12 @@ package dev.quorate.tests.snapshots;
 
 import com.google.protobuf.ByteString;
 
-import dev.quorate.backup.snapshot.Event;
-import dev.quorate.backup.snapshot.Events;
-import dev.quorate.backup.snapshot.Rebuild;
 import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.snapshot.mvcc.Event;
+import dev.quorate.backup.snapshot.mvcc.EventSource;
+import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.manager.etcd.proto.KeyValue;
-import dev.quorate.manager.state.DurableFile;
+import dev.quorate.manager.state.file.DurableFile;
 import dev.quorate.tests.fixture.EtcdPrograms;
 import dev.quorate.tests.fixture.Ports;
 
@@ -171,7 +171,7 @@ final class BootBench {
     }
 
     /// Puts of the same keys again and again, made as they are asked for.
-    private record Overwrites(long count, int keys) implements Events {
+    private record Overwrites(long count, int keys) implements EventSource {
         @Override
         public Cursor after(long revision) {
             return new Cursor() {

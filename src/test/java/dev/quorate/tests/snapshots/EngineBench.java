@@ -3,11 +3,11 @@ package dev.quorate.tests.snapshots;
 import com.google.protobuf.ByteString;
 import com.sun.management.OperatingSystemMXBean;
 
-import dev.quorate.backup.snapshot.Event;
-import dev.quorate.backup.snapshot.Events;
-import dev.quorate.backup.snapshot.Rebuild;
 import dev.quorate.backup.snapshot.SnapshotFile;
-import dev.quorate.backup.snapshot.TrailerRule;
+import dev.quorate.backup.snapshot.bolt.TrailerRule;
+import dev.quorate.backup.snapshot.mvcc.Event;
+import dev.quorate.backup.snapshot.mvcc.EventSource;
+import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.manager.etcd.proto.KeyValue;
 
 import java.io.IOException;
@@ -254,7 +254,7 @@ final class EngineBench {
 
     /// Puts, one a revision, made as they are asked for: up to a revision each of an object of its
     /// own, after it of the pods in turn.
-    private record Puts(long lastObject, long pods, long count) implements Events {
+    private record Puts(long lastObject, long pods, long count) implements EventSource {
         @Override
         public Cursor after(long revision) {
             return new Cursor() {

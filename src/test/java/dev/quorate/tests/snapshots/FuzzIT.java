@@ -2,8 +2,8 @@ package dev.quorate.tests.snapshots;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.archive.SegmentFuzz;
-import dev.quorate.backup.snapshot.ReaderFuzz;
+import dev.quorate.backup.log.segment.SegmentFuzz;
+import dev.quorate.backup.snapshot.bolt.ReaderFuzz;
 import dev.quorate.tests.fixture.Fuzzer;
 
 import org.junit.jupiter.api.BeforeAll;

@@ -2,7 +2,7 @@ package dev.quorate.tests.snapshots;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.etcd.KeyValues;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.tests.fixture.InProcess;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
@@ -63,7 +63,7 @@ class KilledBackupIT {
         cluster = QUORATE.create("source", 1, "3.6.16");
         var random = new Random(SEED);
         var value = new byte[VALUE_BYTES];
-        try (var keys = KeyValues.of(cluster.endpoints(), cluster.tls(), DEADLINE)) {
+        try (var keys = KeyValueClient.of(cluster.endpoints(), cluster.tls(), DEADLINE)) {
             for (var number = 0; number < VALUES; number++) {
                 random.nextBytes(value);
                 keys.put("large-" + number, value);

@@ -3,9 +3,9 @@ package dev.quorate.tests.snapshots;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.snapshot.SnapshotFile;
-import dev.quorate.backup.snapshot.TrailerRule;
-import dev.quorate.backup.snapshot.Verification;
-import dev.quorate.manager.etcd.KeyValues;
+import dev.quorate.backup.snapshot.SnapshotVerdict;
+import dev.quorate.backup.snapshot.bolt.TrailerRule;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.EtcdPrograms;
 import dev.quorate.tests.fixture.ManagedCluster;
@@ -75,7 +75,7 @@ class LargeDatabaseIT {
 
     /// Bytes that do not compress.
     private static void write(ManagedCluster cluster) throws Exception {
-        try (var keys = KeyValues.of(cluster.endpoints(), cluster.tls(), DEADLINE);
+        try (var keys = KeyValueClient.of(cluster.endpoints(), cluster.tls(), DEADLINE);
                 var writers = Executors.newFixedThreadPool(WRITERS)) {
             var writes =
                     IntStream.range(0, VALUES)
@@ -159,7 +159,7 @@ class LargeDatabaseIT {
         try (var served = SnapshotFile.open(data.resolve("member/snap/db"))) {
             assertThat(served.verify(TrailerRule.OPTIONAL))
                     .isInstanceOfSatisfying(
-                            Verification.Sound.class,
+                            SnapshotVerdict.Sound.class,
                             sound -> assertThat(sound.report().keys()).isEqualTo(VALUES));
         }
     }

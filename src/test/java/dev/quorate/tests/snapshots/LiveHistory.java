@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 
-import dev.quorate.backup.snapshot.Event;
+import dev.quorate.backup.snapshot.mvcc.Event;
 import dev.quorate.manager.etcd.proto.CompactionRequest;
 import dev.quorate.manager.etcd.proto.DeleteRangeRequest;
 import dev.quorate.manager.etcd.proto.KeyValue;

@@ -2,16 +2,16 @@ package dev.quorate.tests.snapshots;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.snapshot.HashKv;
-import dev.quorate.backup.snapshot.SnapshotException;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotReport;
-import dev.quorate.backup.snapshot.TrailerRule;
-import dev.quorate.backup.snapshot.Verification;
+import dev.quorate.backup.snapshot.SnapshotVerdict;
+import dev.quorate.backup.snapshot.bolt.SnapshotException;
+import dev.quorate.backup.snapshot.bolt.TrailerRule;
+import dev.quorate.backup.snapshot.mvcc.HashKv;
 import dev.quorate.manager.etcd.Etcd;
-import dev.quorate.manager.etcd.GrpcEtcd;
-import dev.quorate.manager.etcd.HashSample;
-import dev.quorate.manager.etcd.KeyValues;
+import dev.quorate.manager.etcd.MemberHash;
+import dev.quorate.manager.etcd.grpc.GrpcEtcd;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;
 import dev.quorate.tests.fixture.EtcdPrograms;
@@ -63,15 +63,16 @@ class ReaderAgainstEtcdIT {
     /// A snapshot and what the member answered right after it had given it.
     ///
     /// @param sample at the revision of the file
-    private record Saved(Path file, long revision, long keys, HashSample sample) {}
+    private record Saved(Path file, long revision, long keys, MemberHash sample) {}
 
     private void compare(String version, int changes, int snapshots) throws Exception {
-        var samples = new ArrayList<HashSample>();
+        var samples = new ArrayList<MemberHash>();
         var saved = new ArrayList<Saved>();
         try (var cluster = EtcdProcesses.start(EtcdPrograms.of(version), directory, 1)) {
             var member = cluster.member(1);
             try (var etcd = new GrpcEtcd(cluster.tls());
-                    var keys = KeyValues.of(List.of(member.endpoint()), cluster.tls(), DEADLINE);
+                    var keys =
+                            KeyValueClient.of(List.of(member.endpoint()), cluster.tls(), DEADLINE);
                     var random = RandomChanges.of(member.endpoint(), cluster.tls(), SEED)) {
                 var choice = new Random(SEED);
                 for (var change = 1; change <= changes; change++) {
@@ -103,7 +104,7 @@ class ReaderAgainstEtcdIT {
             EtcdProcess member,
             RandomChanges changes,
             Random choice,
-            List<HashSample> samples)
+            List<MemberHash> samples)
             throws Exception {
         var least = changes.compactRevision() + (version.startsWith("3.4.") ? 1 : 0);
         if (Math.max(least, 1) <= changes.revision()) {
@@ -119,7 +120,8 @@ class ReaderAgainstEtcdIT {
         }
     }
 
-    private Saved save(Etcd etcd, EtcdProcess member, KeyValues keys, int number) throws Exception {
+    private Saved save(Etcd etcd, EtcdProcess member, KeyValueClient keys, int number)
+            throws Exception {
         var file = directory.resolve("saved-%d.db".formatted(number));
         try (var out = Files.newOutputStream(file)) {
             etcd.snapshot(member.endpoint(), out, DEADLINE);
@@ -129,7 +131,7 @@ class ReaderAgainstEtcdIT {
                 file, revision, keys.count(""), etcd.hash(member.endpoint(), revision, DEADLINE));
     }
 
-    private static void expectEqual(Saved saved, List<HashSample> samples) throws Exception {
+    private static void expectEqual(Saved saved, List<MemberHash> samples) throws Exception {
         try (var snapshot = SnapshotFile.open(saved.file())) {
             var report = sound(snapshot);
             assertThat(report.revision()).as("%s", saved).isEqualTo(saved.revision());
@@ -146,13 +148,13 @@ class ReaderAgainstEtcdIT {
 
     private static SnapshotReport sound(SnapshotFile snapshot) throws Exception {
         var verification = snapshot.verify(TrailerRule.REQUIRED);
-        assertThat(verification).isInstanceOf(Verification.Sound.class);
-        return ((Verification.Sound) verification).report();
+        assertThat(verification).isInstanceOf(SnapshotVerdict.Sound.class);
+        return ((SnapshotVerdict.Sound) verification).report();
     }
 
     /// A sample can be compared when its revision is in the file and the file still has what the
     /// member had then.
-    private static void expectHash(SnapshotFile snapshot, SnapshotReport report, HashSample sample)
+    private static void expectHash(SnapshotFile snapshot, SnapshotReport report, MemberHash sample)
             throws Exception {
         var hash = snapshot.hashKv(sample.revision(), sample.compactRevision());
         var covered =
@@ -192,7 +194,7 @@ class ReaderAgainstEtcdIT {
 
     private static boolean isSound(Path file) throws IOException, InterruptedException {
         try (var snapshot = SnapshotFile.open(file)) {
-            return snapshot.verify(TrailerRule.REQUIRED) instanceof Verification.Sound;
+            return snapshot.verify(TrailerRule.REQUIRED) instanceof SnapshotVerdict.Sound;
         } catch (SnapshotException unreadable) {
             return false;
         }

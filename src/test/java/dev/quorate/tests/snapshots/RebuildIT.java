@@ -3,13 +3,13 @@ package dev.quorate.tests.snapshots;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.quorate.backup.snapshot.Event;
-import dev.quorate.backup.snapshot.Events;
-import dev.quorate.backup.snapshot.HashKv;
-import dev.quorate.backup.snapshot.Rebuild;
-import dev.quorate.backup.snapshot.Rebuilt;
 import dev.quorate.backup.snapshot.SnapshotFile;
-import dev.quorate.backup.snapshot.TombstoneRule;
+import dev.quorate.backup.snapshot.mvcc.Event;
+import dev.quorate.backup.snapshot.mvcc.EventSource;
+import dev.quorate.backup.snapshot.mvcc.HashKv;
+import dev.quorate.backup.snapshot.mvcc.TombstoneRule;
+import dev.quorate.backup.snapshot.rebuild.Rebuild;
+import dev.quorate.backup.snapshot.rebuild.RebuildResult;
 import dev.quorate.manager.etcd.proto.KeyValue;
 import dev.quorate.tests.fixture.EtcdPrograms;
 import dev.quorate.tests.snapshots.LiveHistory.Truth;
@@ -183,10 +183,10 @@ class RebuildIT {
         };
     }
 
-    private static Events log(List<Event> all) {
+    private static EventSource log(List<Event> all) {
         return revision -> {
             var behind = all.stream().filter(event -> event.revision() > revision).iterator();
-            return new Events.Cursor() {
+            return new EventSource.Cursor() {
                 private Event event = all.getFirst();
 
                 @Override
@@ -227,7 +227,7 @@ class RebuildIT {
     }
 
     private static void compare(
-            PlainMember served, Rebuilt rebuilt, Truth truth, LiveHistory history) {
+            PlainMember served, RebuildResult rebuilt, Truth truth, LiveHistory history) {
         if (rebuilt.report().state().authEnabled()) {
             served.authenticate();
         }

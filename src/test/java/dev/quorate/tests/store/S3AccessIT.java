@@ -3,17 +3,18 @@ package dev.quorate.tests.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
-import dev.quorate.backup.store.Condition;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.S3Keys;
 import dev.quorate.backup.store.StoreProcess;
 import dev.quorate.backup.store.StoreSettings;
-import dev.quorate.backup.store.Stores;
-import dev.quorate.manager.spec.StoreAddress;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.fixture.FaultyProxy;
 import dev.quorate.tests.fixture.S3Server;
 import dev.quorate.tests.fixture.ServerCertificate;
@@ -102,7 +103,7 @@ class S3AccessIT {
                             store.put(
                                     new ObjectKey("a"),
                                     ObjectSource.of(new byte[] {1}),
-                                    Condition.IF_ABSENT),
+                                    PutCondition.IF_ABSENT),
                     "STORE_SECRET_WRONG",
                     "AWS_SECRET_ACCESS_KEY");
         }
@@ -165,7 +166,7 @@ class S3AccessIT {
     void storesOverTlsWithTheAuthorityThatIsGiven() throws Exception {
         try (var store = open(tls.endpoint(), Optional.of(certificate.pemFile()))) {
             var key = new ObjectKey("over/tls");
-            store.put(key, ObjectSource.of(new byte[] {1, 2}), Condition.IF_ABSENT);
+            store.put(key, ObjectSource.of(new byte[] {1, 2}), PutCondition.IF_ABSENT);
 
             try (var in = store.open(key, 0)) {
                 assertThat(in.readAllBytes()).containsExactly(1, 2);
@@ -208,7 +209,7 @@ class S3AccessIT {
                     .isInstanceOfSatisfying(
                             OperatorException.class,
                             failure -> {
-                                assertThat(failure.code()).isEqualTo("STORE_CA_UNREADABLE");
+                                assertThat(failure.code()).isEqualTo(ErrorCode.STORE_CA_UNREADABLE);
                                 assertThat(failure.failure()).isEqualTo(Failure.BAD_INPUT);
                                 assertThat(failure.problem()).contains(file.toString());
                             });

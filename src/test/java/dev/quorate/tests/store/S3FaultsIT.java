@@ -5,17 +5,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
-import dev.quorate.backup.store.Condition;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.PutResult;
 import dev.quorate.backup.store.S3Keys;
 import dev.quorate.backup.store.Sample;
 import dev.quorate.backup.store.StoreCapabilities.ConditionalWrites;
 import dev.quorate.backup.store.StoreSettings;
-import dev.quorate.backup.store.Stores;
-import dev.quorate.manager.spec.StoreAddress;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.fixture.FaultyProxy;
 import dev.quorate.tests.fixture.FaultyProxy.Action;
 import dev.quorate.tests.fixture.FaultyProxy.Request;
@@ -148,7 +148,7 @@ class S3FaultsIT {
             misbehave(1, S3FaultsIT::isWriteOfData, Action.LoseAnswer::new);
             var bytes = Sample.bytes(1, length);
 
-            var result = store.put(KEY, ObjectSource.of(bytes), Condition.IF_ABSENT);
+            var result = store.put(KEY, ObjectSource.of(bytes), PutCondition.IF_ABSENT);
 
             assertThat(result).isInstanceOf(PutResult.Stored.class);
             assertThat(read(store, KEY)).isEqualTo(bytes);
@@ -160,10 +160,10 @@ class S3FaultsIT {
     @Test
     void stillSeesAnothersObjectWhenTheAnswerWasLost() throws Exception {
         try (var store = open()) {
-            store.put(KEY, ObjectSource.of(new byte[] {1}), Condition.IF_ABSENT);
+            store.put(KEY, ObjectSource.of(new byte[] {1}), PutCondition.IF_ABSENT);
             misbehave(1, S3FaultsIT::isWriteOfData, Action.LoseAnswer::new);
 
-            var result = store.put(KEY, ObjectSource.of(new byte[] {2}), Condition.IF_ABSENT);
+            var result = store.put(KEY, ObjectSource.of(new byte[] {2}), PutCondition.IF_ABSENT);
 
             assertThat(result).isInstanceOf(PutResult.AlreadyThere.class);
             assertThat(read(store, KEY)).containsExactly(1);
@@ -174,7 +174,7 @@ class S3FaultsIT {
     void resumesADownloadThatEndsTooEarly() throws Exception {
         try (var store = open()) {
             var bytes = Sample.bytes(1, 300_000);
-            store.put(KEY, ObjectSource.of(bytes), Condition.ALWAYS);
+            store.put(KEY, ObjectSource.of(bytes), PutCondition.ALWAYS);
             misbehave(
                     2,
                     request -> request.method().equals("GET") && !request.target().contains("list"),
@@ -188,7 +188,7 @@ class S3FaultsIT {
     @Test
     void givesUpADownloadThatNeverGoesOn() throws Exception {
         try (var store = open()) {
-            store.put(KEY, ObjectSource.of(Sample.bytes(1, 300_000)), Condition.ALWAYS);
+            store.put(KEY, ObjectSource.of(Sample.bytes(1, 300_000)), PutCondition.ALWAYS);
             misbehave(
                     Integer.MAX_VALUE,
                     request -> request.method().equals("GET") && !request.target().contains("list"),
@@ -203,7 +203,7 @@ class S3FaultsIT {
         try (var store = open()) {
             misbehave(2, S3FaultsIT::isWriteOfData, _ -> new Action.Answer(503, "SlowDown"));
 
-            assertThat(store.put(KEY, ObjectSource.of(new byte[] {1}), Condition.ALWAYS))
+            assertThat(store.put(KEY, ObjectSource.of(new byte[] {1}), PutCondition.ALWAYS))
                     .isInstanceOf(PutResult.Stored.class);
         }
     }
@@ -242,7 +242,7 @@ class S3FaultsIT {
                             store.put(
                                     KEY,
                                     ObjectSource.of(Sample.bytes(1, SEVERAL_PARTS)),
-                                    Condition.ALWAYS))
+                                    PutCondition.ALWAYS))
                     .isInstanceOf(PutResult.Stored.class);
 
             assertThat(proxy.requests()).filteredOn(S3FaultsIT::isCompletion).hasSize(1);
@@ -285,10 +285,10 @@ class S3FaultsIT {
                 var first = ObjectSource.of(Sample.bytes(1, length));
                 var second = ObjectSource.of(Sample.bytes(2, length));
 
-                assertThat(store.put(key, first, Condition.IF_ABSENT))
-                        .isEqualTo(store.put(key, first, Condition.IF_ABSENT))
+                assertThat(store.put(key, first, PutCondition.IF_ABSENT))
+                        .isEqualTo(store.put(key, first, PutCondition.IF_ABSENT))
                         .isInstanceOf(PutResult.Stored.class);
-                assertThat(store.put(key, second, Condition.IF_ABSENT))
+                assertThat(store.put(key, second, PutCondition.IF_ABSENT))
                         .isInstanceOf(PutResult.AlreadyThere.class);
                 assertThat(read(store, key)).isEqualTo(Sample.bytes(1, length));
             }
@@ -313,7 +313,7 @@ class S3FaultsIT {
                             store.put(
                                     KEY,
                                     ObjectSource.of(Sample.bytes(1, SEVERAL_PARTS)),
-                                    Condition.IF_ABSENT),
+                                    PutCondition.IF_ABSENT),
                     "STORE_DENIED",
                     "grant s3:PutObject on arn:aws:s3:::backups/place-%d/prod/data"
                             .formatted(places));
@@ -337,7 +337,7 @@ class S3FaultsIT {
                 _ -> new Action.Answer(403, "AccessDenied"));
         var source = ObjectSource.of(Sample.bytes(1, SEVERAL_PARTS));
         try (var crashed = open()) {
-            assertThatThrownBy(() -> crashed.put(KEY, source, Condition.ALWAYS))
+            assertThatThrownBy(() -> crashed.put(KEY, source, PutCondition.ALWAYS))
                     .isInstanceOf(OperatorException.class);
         }
         proxy.behave(Action.Forward::new);
@@ -351,7 +351,7 @@ class S3FaultsIT {
         proxy.forgetRequests();
         try (var store = open(3, Duration.ofSeconds(20), abandonedAfter)) {
             var source = ObjectSource.of(Sample.bytes(2, SEVERAL_PARTS));
-            assertThat(store.put(new ObjectKey("prod/other"), source, Condition.ALWAYS))
+            assertThat(store.put(new ObjectKey("prod/other"), source, PutCondition.ALWAYS))
                     .isInstanceOf(PutResult.Stored.class);
         }
         return proxy.requests().stream()
@@ -362,7 +362,7 @@ class S3FaultsIT {
     @Test
     void refusesOtherBytesThanItAskedFor() throws Exception {
         try (var store = open()) {
-            store.put(KEY, ObjectSource.of(new byte[] {1, 2, 3}), Condition.ALWAYS);
+            store.put(KEY, ObjectSource.of(new byte[] {1, 2, 3}), PutCondition.ALWAYS);
             proxy.behave(request -> new Action.Forward(request.without("Range")));
 
             assertThatThrownBy(() -> store.open(KEY, 1))
@@ -375,7 +375,7 @@ class S3FaultsIT {
     @Test
     void doesNotTakeADeniedLookForAbsence() throws Exception {
         try (var store = open()) {
-            store.put(KEY, ObjectSource.of(new byte[] {1}), Condition.ALWAYS);
+            store.put(KEY, ObjectSource.of(new byte[] {1}), PutCondition.ALWAYS);
             misbehave(
                     Integer.MAX_VALUE,
                     request -> request.method().equals("HEAD"),

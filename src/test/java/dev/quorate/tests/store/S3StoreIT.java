@@ -3,7 +3,7 @@ package dev.quorate.tests.store;
 import dev.quorate.backup.store.S3Keys;
 import dev.quorate.backup.store.StoreContract;
 import dev.quorate.backup.store.StoreSettings;
-import dev.quorate.manager.spec.StoreAddress;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.fixture.S3Server;
 
 import org.junit.jupiter.api.AfterAll;

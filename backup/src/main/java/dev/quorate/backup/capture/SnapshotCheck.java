@@ -1,14 +1,15 @@
 package dev.quorate.backup.capture;
 
-import dev.quorate.backup.archive.Backup;
-import dev.quorate.backup.archive.Evidence.Sampled;
-import dev.quorate.backup.archive.Publisher.Check;
-import dev.quorate.backup.archive.Publisher.Checked;
-import dev.quorate.backup.capture.Sampling.Compared;
+import dev.quorate.backup.capture.DataLossHeuristics.Figures;
 import dev.quorate.backup.capture.SnapshotDownload.Downloaded;
-import dev.quorate.backup.capture.Suspicions.Figures;
+import dev.quorate.backup.capture.SnapshotHashCheck.Compared;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
+import dev.quorate.backup.repository.SnapshotUploader.Check;
+import dev.quorate.backup.repository.SnapshotUploader.Checked;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotReport;
+import dev.quorate.backup.status.ArchiveEnd;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.Observer;
@@ -23,11 +24,15 @@ import java.util.Optional;
 final class SnapshotCheck implements Check {
     private final SnapshotDownload download;
     private final Downloaded snapshot;
-    private final Sampling sampling;
+    private final SnapshotHashCheck sampling;
     private final Known known;
     private Optional<Sampled> proof = Optional.empty();
 
-    SnapshotCheck(SnapshotDownload download, Downloaded snapshot, Sampling sampling, Known known) {
+    SnapshotCheck(
+            SnapshotDownload download,
+            Downloaded snapshot,
+            SnapshotHashCheck sampling,
+            Known known) {
         this.download = download;
         this.snapshot = snapshot;
         this.sampling = sampling;
@@ -43,7 +48,7 @@ final class SnapshotCheck implements Check {
     record Known(
             List<Backup> earlier,
             long archived,
-            Optional<ArchivedEnd> end,
+            Optional<ArchiveEnd> end,
             VerifyingKey trusted,
             ClusterView view) {}
 
@@ -59,7 +64,7 @@ final class SnapshotCheck implements Check {
         proof = compared.proof();
         var suspicions =
                 new ArrayList<>(
-                        Suspicions.of(
+                        DataLossHeuristics.of(
                                 new Figures(snapshot.takenAt(), report.revision(), report.keys()),
                                 known.earlier(),
                                 known.archived(),

@@ -1,20 +1,21 @@
 package dev.quorate.backup.capture;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.backup.archive.Manifest.Source;
-import dev.quorate.backup.archive.TransferListener;
-import dev.quorate.backup.snapshot.SnapshotException;
+import dev.quorate.backup.catalog.Manifest.Source;
+import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotReport;
-import dev.quorate.backup.snapshot.TrailerRule;
-import dev.quorate.backup.snapshot.Verification;
+import dev.quorate.backup.snapshot.SnapshotVerdict;
+import dev.quorate.backup.snapshot.bolt.SnapshotException;
+import dev.quorate.backup.snapshot.bolt.TrailerRule;
 import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.observe.Answer.Answered;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Observer;
+import dev.quorate.manager.observe.ProbeResult.Answered;
 
 import java.io.BufferedOutputStream;
 import java.io.FilterOutputStream;
@@ -38,7 +39,6 @@ final class SnapshotDownload {
     private static final Duration CALL_DEADLINE = Duration.ofSeconds(10);
     private static final Duration IDLE_DEADLINE = Duration.ofSeconds(30);
     private static final int BUFFER_BYTES = 256 << 10;
-    private static final String UNSOUND = "SNAPSHOT_UNSOUND";
 
     private final String cluster;
     private final Etcd etcd;
@@ -104,7 +104,7 @@ final class SnapshotDownload {
                         "%s gave no snapshot: %s"
                                 .formatted(candidate.member().label(), failed.getMessage()));
             } catch (OperatorException unsound) {
-                if (!unsound.code().equals(UNSOUND)) {
+                if (unsound.code() != ErrorCode.SNAPSHOT_CORRUPT) {
                     throw unsound;
                 }
                 damaged = damaged.or(() -> Optional.of(unsound));
@@ -116,7 +116,7 @@ final class SnapshotDownload {
         throw damaged.orElseGet(() ->
                 new OperatorException(
                         Failure.FAILED,
-                        "NO_SNAPSHOT",
+                        ErrorCode.NO_SNAPSHOT,
                         String.join("; ", warnings),
                         "No backup was taken; older ones are as they were.",
                         "quorate cluster status -c %s shows the members; then run the same command again"
@@ -167,9 +167,9 @@ final class SnapshotDownload {
         var source = downloaded.source();
         try (var snapshot = SnapshotFile.open(downloaded.file())) {
             return switch (snapshot.verify(TrailerRule.REQUIRED)) {
-                case Verification.Unsound(var findings) ->
+                case SnapshotVerdict.Unsound(var findings) ->
                         throw unsound(source, findings.getFirst().toString());
-                case Verification.Sound(var report) -> {
+                case SnapshotVerdict.Sound(var report) -> {
                     if (report.revision() < source.barrierRevision()) {
                         throw unsound(
                                 source,
@@ -187,7 +187,7 @@ final class SnapshotDownload {
     private OperatorException unsound(Source source, String why) {
         return new OperatorException(
                 Failure.MISMATCH,
-                UNSOUND,
+                ErrorCode.SNAPSHOT_CORRUPT,
                 "the snapshot that member %s gave is not sound: %s".formatted(source.name(), why),
                 "It was not stored; older backups are as they were.",
                 "run the same command again; if it repeats, that member's data is damaged: quorate"

@@ -1,11 +1,11 @@
 package dev.quorate.backup.schedule;
 
-import dev.quorate.backup.schedule.Due.Later;
-import dev.quorate.backup.schedule.Due.Never;
-import dev.quorate.backup.schedule.Due.Now;
-import dev.quorate.backup.schedule.Due.Paused;
-import dev.quorate.backup.schedule.Due.Reason;
-import dev.quorate.manager.spec.Timetable;
+import dev.quorate.backup.schedule.ScheduleDecision.Later;
+import dev.quorate.backup.schedule.ScheduleDecision.Never;
+import dev.quorate.backup.schedule.ScheduleDecision.Now;
+import dev.quorate.backup.schedule.ScheduleDecision.Paused;
+import dev.quorate.backup.schedule.ScheduleDecision.Reason;
+import dev.quorate.manager.spec.cron.CronSchedule;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -20,7 +20,11 @@ import java.util.stream.Stream;
 ///
 /// @param createdAt of the cluster: nothing was due before
 public record Schedule(
-        Kind kind, Timetable timetable, Instant createdAt, Standing standing, Order order) {
+        JobType kind,
+        CronSchedule timetable,
+        Instant createdAt,
+        ScheduleStatus standing,
+        SchedulePause order) {
     /// How long a put-off run waits until somebody looks whether it can be done.
     public static final Duration LOOK_AGAIN = Duration.ofSeconds(10);
 
@@ -35,7 +39,7 @@ public record Schedule(
     /// what was done by it must not keep the schedule silent.
     private static final Duration CLOCK_BACK_MAX = Duration.ofHours(1);
 
-    public Due at(Instant now) {
+    public ScheduleDecision at(Instant now) {
         if (order.pause().isPresent()) {
             return new Paused();
         }
@@ -44,7 +48,7 @@ public record Schedule(
         if (slot.isEmpty()) {
             return timetable
                     .nextAfter(base.isAfter(now) ? base : now)
-                    .<Due>map(Later::new)
+                    .<ScheduleDecision>map(Later::new)
                     .orElseGet(Never::new);
         }
         var notBefore = notBefore(slot.get(), now);

@@ -1,12 +1,13 @@
 package dev.quorate.backup.schedule;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.state.ClusterHome;
-import dev.quorate.manager.state.DurableFile;
-import dev.quorate.manager.state.FileStamp;
 import dev.quorate.manager.state.JsonFormat;
+import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.file.FileStamp;
 
 import tools.jackson.core.JacksonException;
 
@@ -25,21 +26,21 @@ import java.util.TreeMap;
 /// What the manager keeps about the schedules of one cluster, in `records/`: each schedule's
 /// standing, which only the holder of its role writes; what persons told them; and all runs, of
 /// which the older half goes at a size.
-public record ScheduleRecords(ClusterHome home) {
+public record ScheduleRecords(FileClusterState home) {
     private static final long BYTES_MAX = 1 << 20;
 
-    record Orders(int format, Map<String, Order> orders) {}
+    record Orders(int format, Map<String, SchedulePause> orders) {}
 
     /// The schedules that a specification asks for.
     public List<Schedule> schedules(ClusterSpec spec) throws IOException {
         var schedules = new ArrayList<Schedule>();
-        for (var kind : Kind.values()) {
+        for (var kind : JobType.values()) {
             schedule(kind, spec).ifPresent(schedules::add);
         }
         return schedules;
     }
 
-    public Optional<Schedule> schedule(Kind kind, ClusterSpec spec) throws IOException {
+    public Optional<Schedule> schedule(JobType kind, ClusterSpec spec) throws IOException {
         var timetable = kind.timetable(spec);
         return timetable.isEmpty()
                 ? Optional.empty()
@@ -52,40 +53,40 @@ public record ScheduleRecords(ClusterHome home) {
                                 order(kind)));
     }
 
-    Standing standing(Kind kind) throws IOException {
-        return read(standingFile(kind), Standing.class).orElse(Standing.NEW);
+    ScheduleStatus standing(JobType kind) throws IOException {
+        return read(standingFile(kind), ScheduleStatus.class).orElse(ScheduleStatus.NEW);
     }
 
-    void write(Kind kind, Standing standing) throws IOException {
+    void write(JobType kind, ScheduleStatus standing) throws IOException {
         write(standingFile(kind), standing);
     }
 
-    Order order(Kind kind) throws IOException {
-        return orders().getOrDefault(kind.text(), Order.NONE);
+    SchedulePause order(JobType kind) throws IOException {
+        return orders().getOrDefault(kind.text(), SchedulePause.NONE);
     }
 
     /// Tells a schedule something. By one person at a time.
-    public void write(Kind kind, Order order) throws IOException {
+    public void write(JobType kind, SchedulePause order) throws IOException {
         var orders = new TreeMap<>(orders());
         orders.put(kind.text(), order);
         write(ordersFile(), new Orders(1, orders));
     }
 
-    private Map<String, Order> orders() throws IOException {
+    private Map<String, SchedulePause> orders() throws IOException {
         return read(ordersFile(), Orders.class).map(Orders::orders).orElse(Map.of());
     }
 
     /// Changes whenever one of the files does that decide what is due.
     public List<FileStamp> stamp() throws IOException {
         var stamps = new ArrayList<>(home.stamp());
-        for (var kind : Kind.values()) {
+        for (var kind : JobType.values()) {
             stamps.add(FileStamp.of(standingFile(kind)));
         }
         stamps.add(FileStamp.of(ordersFile()));
         return stamps;
     }
 
-    void append(Run run) throws IOException {
+    void append(JobRun run) throws IOException {
         try (var _ = home.appending()) {
             var file = runsFile();
             if (Files.exists(file) && Files.size(file) > BYTES_MAX) {
@@ -96,8 +97,8 @@ public record ScheduleRecords(ClusterHome home) {
     }
 
     /// Oldest first. A torn line is left out.
-    public List<Run> runs() throws IOException {
-        var runs = new ArrayList<Run>();
+    public List<JobRun> runs() throws IOException {
+        var runs = new ArrayList<JobRun>();
         for (var file : List.of(olderRuns(), runsFile())) {
             if (Files.exists(file)) {
                 // What a crash has left of a line may end within a character.
@@ -109,9 +110,9 @@ public record ScheduleRecords(ClusterHome home) {
         return runs;
     }
 
-    private static Optional<Run> parse(String line) {
+    private static Optional<JobRun> parse(String line) {
         try {
-            return Optional.of(JsonFormat.mapper().readValue(line, Run.class));
+            return Optional.of(JsonFormat.mapper().readValue(line, JobRun.class));
         } catch (JacksonException torn) {
             return Optional.empty();
         }
@@ -125,7 +126,7 @@ public record ScheduleRecords(ClusterHome home) {
         } catch (JacksonException damaged) {
             throw new OperatorException(
                     Failure.FAILED,
-                    "RECORD_DAMAGED",
+                    ErrorCode.RECORD_DAMAGED,
                     "%s is not readable: %s".formatted(file, damaged.getOriginalMessage()),
                     "Nothing was changed.",
                     "remove it; the schedule then begins anew: rm " + file,
@@ -140,7 +141,7 @@ public record ScheduleRecords(ClusterHome home) {
                 JsonFormat.mapper().writerWithDefaultPrettyPrinter().writeValueAsBytes(content));
     }
 
-    private Path standingFile(Kind kind) {
+    private Path standingFile(JobType kind) {
         return records().resolve("schedule-" + kind.text() + ".json");
     }
 

@@ -1,14 +1,14 @@
 package dev.quorate.backup.schedule;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.backup.schedule.Due.Now;
-import dev.quorate.backup.schedule.Due.Reason;
-import dev.quorate.backup.schedule.ScheduledWork.Outcome;
-import dev.quorate.backup.schedule.ScheduledWork.Task;
+import dev.quorate.backup.schedule.Job.Outcome;
+import dev.quorate.backup.schedule.Job.Task;
+import dev.quorate.backup.schedule.ScheduleDecision.Now;
+import dev.quorate.backup.schedule.ScheduleDecision.Reason;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.state.Holds;
-import dev.quorate.manager.state.Holds.Hold;
+import dev.quorate.manager.state.LockManager.HeldLock;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -21,30 +21,28 @@ import java.util.Set;
 /// records again before it begins, so what another one has done is not done twice, and one that was
 /// overtaken writes nothing more.
 public final class ScheduleRunner {
-    /// The code of work that ended early since a command asked for the cluster.
-    public static final String GAVE_WAY = "GAVE_WAY";
 
     /// They pass without anybody touching the schedule.
-    private static final Set<String> PASSING =
+    private static final Set<ErrorCode> PASSING =
             Set.of(
-                    "NO_QUORUM",
-                    "CLUSTER_UNREACHABLE",
-                    "DRILL_UNDER_WAY",
-                    "NO_BACKUP_YET",
-                    GAVE_WAY);
+                    ErrorCode.NO_QUORUM,
+                    ErrorCode.CLUSTER_UNREACHABLE,
+                    ErrorCode.DRILL_IN_PROGRESS,
+                    ErrorCode.NO_BACKUP_YET,
+                    ErrorCode.PREEMPTED);
 
     private final Cluster cluster;
     private final ScheduleRecords records;
-    private final Kind kind;
-    private final ScheduledWork work;
+    private final JobType kind;
+    private final Job work;
     private final String person;
     private final InstantSource clock;
 
     /// @param person for whom it is done, as others see it who find the cluster held
     public ScheduleRunner(
-            Cluster cluster, Kind kind, ScheduledWork work, String person, InstantSource clock) {
+            Cluster cluster, JobType kind, Job work, String person, InstantSource clock) {
         this.cluster = cluster;
-        this.records = new ScheduleRecords(cluster.home());
+        this.records = new ScheduleRecords(cluster.state());
         this.kind = kind;
         this.work = work;
         this.person = person;
@@ -55,15 +53,15 @@ public final class ScheduleRunner {
     ///
     /// @return what came of it; empty when nothing was due
     /// @throws OperatorException when another process has taken over
-    public Optional<Run> runIfDue() throws IOException, InterruptedException {
+    public Optional<JobRun> runIfDue() throws IOException, InterruptedException {
         if (due().isEmpty()) {
             return Optional.empty();
         }
-        try (var hold = cluster.home().holds().takeYielding(kind.role(), what(), person)) {
+        try (var hold = cluster.state().locks().takeYielding(kind.role(), what(), person)) {
             var due = due();
             return due.isEmpty() ? Optional.empty() : Optional.of(run(hold, due.get()));
         } catch (OperatorException busy) {
-            if (busy.failure() != Failure.BUSY || busy.code().equals(Holds.OVERTAKEN)) {
+            if (busy.failure() != Failure.BUSY || busy.code() == ErrorCode.LOCK_LOST) {
                 throw busy;
             }
             // Not written down: the records are the holder's to write.
@@ -75,8 +73,8 @@ public final class ScheduleRunner {
     ///
     /// @param patience with another command
     /// @throws OperatorException when another one holds the cluster, or it did not work
-    public Run runNow(Duration patience) throws IOException, InterruptedException {
-        try (var hold = cluster.hold(kind.role(), what(), person, patience)) {
+    public JobRun runNow(Duration patience) throws IOException, InterruptedException {
+        try (var hold = cluster.lock(kind.role(), what(), person, patience)) {
             return run(hold, new Now(clock.instant(), Reason.ASKED));
         }
     }
@@ -92,11 +90,11 @@ public final class ScheduleRunner {
                 : Optional.empty();
     }
 
-    private Run run(Hold hold, Now due) throws IOException, InterruptedException {
+    private JobRun run(HeldLock hold, Now due) throws IOException, InterruptedException {
         var before = records.standing(kind);
         var slot = due.slot();
         var started = clock.instant();
-        var interrupted = before.attempt().map(Standing.Attempt::begunAt);
+        var interrupted = before.attempt().map(ScheduleStatus.Attempt::begunAt);
         var task =
                 new Task(
                         cluster,
@@ -112,7 +110,7 @@ public final class ScheduleRunner {
             var outcome = work.run(task);
             return end(hold, due, started, ended(before, slot, started, outcome), outcome);
         } catch (OperatorException problem) {
-            if (problem.code().equals(Holds.OVERTAKEN)) {
+            if (problem.code() == ErrorCode.LOCK_LOST) {
                 throw problem;
             }
             var run = end(hold, due, started, before, problem);
@@ -133,7 +131,8 @@ public final class ScheduleRunner {
         }
     }
 
-    private Standing ended(Standing before, Instant slot, Instant started, Outcome outcome) {
+    private ScheduleStatus ended(
+            ScheduleStatus before, Instant slot, Instant started, Outcome outcome) {
         var now = clock.instant();
         return outcome.well()
                 ? before.done(slot, started, now, outcome.note())
@@ -143,21 +142,27 @@ public final class ScheduleRunner {
     private static OperatorException failed(Exception problem) {
         return new OperatorException(
                 Failure.FAILED,
-                "FAILED",
+                ErrorCode.FAILED,
                 String.valueOf(problem.getMessage()),
                 "What was stored before is as it was.",
                 "",
                 problem);
     }
 
-    private Run end(Hold hold, Now due, Instant started, Standing after, Outcome outcome)
+    private JobRun end(
+            HeldLock hold, Now due, Instant started, ScheduleStatus after, Outcome outcome)
             throws IOException {
         var result = outcome.well() ? "done" : "found";
         return write(
                 hold, after, entry(due, started, result, outcome.note(), outcome.remedy()), true);
     }
 
-    private Run end(Hold hold, Now due, Instant started, Standing before, OperatorException problem)
+    private JobRun end(
+            HeldLock hold,
+            Now due,
+            Instant started,
+            ScheduleStatus before,
+            OperatorException problem)
             throws IOException {
         var now = clock.instant();
         if (PASSING.contains(problem.code()) && due.reason() != Reason.ASKED) {
@@ -173,9 +178,9 @@ public final class ScheduleRunner {
                 true);
     }
 
-    private Run entry(Now due, Instant started, String result, String note, String remedy) {
-        return new Run(
-                Run.FORMAT,
+    private JobRun entry(Now due, Instant started, String result, String note, String remedy) {
+        return new JobRun(
+                JobRun.FORMAT,
                 kind.text(),
                 due.slot(),
                 due.reason().text(),
@@ -187,7 +192,7 @@ public final class ScheduleRunner {
                 person);
     }
 
-    private Run write(Hold hold, Standing standing, Run run, boolean remembered)
+    private JobRun write(HeldLock hold, ScheduleStatus standing, JobRun run, boolean remembered)
             throws IOException {
         hold.check();
         if (remembered) {

@@ -4,7 +4,14 @@ import dev.quorate.backup.snapshot.AuthState.Access;
 import dev.quorate.backup.snapshot.AuthState.Permission;
 import dev.quorate.backup.snapshot.AuthState.Role;
 import dev.quorate.backup.snapshot.AuthState.User;
-import dev.quorate.backup.snapshot.Finding.Kind;
+import dev.quorate.backup.snapshot.bolt.BoltBuckets;
+import dev.quorate.backup.snapshot.bolt.BucketHeader;
+import dev.quorate.backup.snapshot.bolt.BucketName;
+import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
+import dev.quorate.backup.snapshot.bolt.FileBytes;
+import dev.quorate.backup.snapshot.bolt.OffHeapBitSet;
+import dev.quorate.backup.snapshot.bolt.SnapshotException;
+import dev.quorate.backup.snapshot.mvcc.ProtobufReader;
 
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
@@ -21,12 +28,12 @@ final class AuthReader {
 
     private static final int ITEMS_MAX = 100_000;
 
-    private final Contents contents;
+    private final BoltBuckets contents;
     private final FileBytes bytes;
     private long bytesLeft = BYTES_MAX;
     private int itemsLeft = ITEMS_MAX;
 
-    AuthReader(Contents contents) {
+    AuthReader(BoltBuckets contents) {
         this.contents = contents;
         this.bytes = contents.bytes();
     }
@@ -125,7 +132,8 @@ final class AuthReader {
         return reader;
     }
 
-    private void forEach(Optional<BucketHeader> bucket, NumberSet reached, RecordReader consumer)
+    private void forEach(
+            Optional<BucketHeader> bucket, OffHeapBitSet reached, RecordReader consumer)
             throws SnapshotException {
         if (bucket.isEmpty()) {
             return;

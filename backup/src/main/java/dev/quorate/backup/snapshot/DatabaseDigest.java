@@ -1,6 +1,10 @@
 package dev.quorate.backup.snapshot;
 
-import dev.quorate.backup.snapshot.Finding.Kind;
+import dev.quorate.backup.snapshot.bolt.BoltFile;
+import dev.quorate.backup.snapshot.bolt.Corruption;
+import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
+import dev.quorate.backup.snapshot.bolt.FileBytes;
+import dev.quorate.backup.snapshot.bolt.PageLayout;
 
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -17,15 +21,18 @@ final class DatabaseDigest implements Callable<DatabaseDigest.Result> {
     /// @param snapshotSha256 of the database and the trailer that belongs to it
     /// @param snapshotCrc32c of the same
     record Result(
-            String sha256, String snapshotSha256, int snapshotCrc32c, Optional<Finding> finding) {}
+            String sha256,
+            String snapshotSha256,
+            int snapshotCrc32c,
+            Optional<Corruption> finding) {}
 
     /// What fits into the nearest caches, since it is read again.
     private static final int CHUNK_BYTES = 64 * 1024;
 
     private final FileBytes bytes;
-    private final Container container;
+    private final BoltFile container;
 
-    DatabaseDigest(FileBytes bytes, Container container) {
+    DatabaseDigest(FileBytes bytes, BoltFile container) {
         this.bytes = bytes;
         this.container = container;
     }
@@ -62,7 +69,7 @@ final class DatabaseDigest implements Callable<DatabaseDigest.Result> {
                 finding(whole, early));
     }
 
-    private Optional<Finding> finding(byte[] whole, byte[] early) {
+    private Optional<Corruption> finding(byte[] whole, byte[] early) {
         long end = container.databaseBytes();
         if (container.trailerPresent() && Arrays.equals(whole, trailerAt(end))) {
             return Optional.empty();
@@ -71,7 +78,7 @@ final class DatabaseDigest implements Callable<DatabaseDigest.Result> {
         if (earlyEnd < bytes.length()
                 && Arrays.equals(early, trailerAt(container.meta().usedBytes()))) {
             return Optional.of(
-                    new Finding(
+                    new Corruption(
                             Kind.TRAILING_BYTES,
                             earlyEnd,
                             "%d bytes after a trailer that is right"
@@ -81,7 +88,7 @@ final class DatabaseDigest implements Callable<DatabaseDigest.Result> {
             return Optional.empty();
         }
         return Optional.of(
-                new Finding(
+                new Corruption(
                         Kind.TRAILER_MISMATCH,
                         end,
                         "the trailer says sha256 %s, the bytes before it give %s"

@@ -1,7 +1,20 @@
 package dev.quorate.backup.snapshot;
 
-import dev.quorate.backup.snapshot.Finding.Kind;
 import dev.quorate.backup.snapshot.SnapshotState.Lease;
+import dev.quorate.backup.snapshot.bolt.BoltBuckets;
+import dev.quorate.backup.snapshot.bolt.BoltFile;
+import dev.quorate.backup.snapshot.bolt.BucketCursor;
+import dev.quorate.backup.snapshot.bolt.BucketHeader;
+import dev.quorate.backup.snapshot.bolt.Corruption;
+import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
+import dev.quorate.backup.snapshot.bolt.FileBytes;
+import dev.quorate.backup.snapshot.bolt.SnapshotException;
+import dev.quorate.backup.snapshot.bolt.TrailerRule;
+import dev.quorate.backup.snapshot.mvcc.EntryCursor;
+import dev.quorate.backup.snapshot.mvcc.FileHistory;
+import dev.quorate.backup.snapshot.mvcc.HashKv;
+import dev.quorate.backup.snapshot.mvcc.HashKvReader;
+import dev.quorate.backup.snapshot.mvcc.KeyIndex;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -25,18 +38,18 @@ public final class SnapshotFile implements AutoCloseable {
     private final Path path;
     private final Arena arena;
     private final FileBytes bytes;
-    private final Container container;
-    private final Contents contents;
+    private final BoltFile container;
+    private final BoltBuckets contents;
     private final long modifiedMillis;
     private final long seed = new SecureRandom().nextLong();
 
     private SnapshotFile(
-            Path path, Arena arena, FileBytes bytes, Container container, long modifiedMillis) {
+            Path path, Arena arena, FileBytes bytes, BoltFile container, long modifiedMillis) {
         this.path = path;
         this.arena = arena;
         this.bytes = bytes;
         this.container = container;
-        this.contents = new Contents(bytes, container.meta());
+        this.contents = new BoltBuckets(bytes, container.meta());
         this.modifiedMillis = modifiedMillis;
     }
 
@@ -59,7 +72,7 @@ public final class SnapshotFile implements AutoCloseable {
                         "files of more than 16 TiB are not read");
             }
             var bytes = new FileBytes(channel.map(MapMode.READ_ONLY, 0, channel.size(), arena));
-            return new SnapshotFile(path, arena, bytes, Container.recognise(bytes), modifiedMillis);
+            return new SnapshotFile(path, arena, bytes, BoltFile.recognise(bytes), modifiedMillis);
         } catch (InternalError e) {
             arena.close();
             throw FileBytes.cut(e);
@@ -70,13 +83,13 @@ public final class SnapshotFile implements AutoCloseable {
     }
 
     /// Checks everything, and computes every figure on the way.
-    public Verification verify(TrailerRule rule) throws IOException, InterruptedException {
+    public SnapshotVerdict verify(TrailerRule rule) throws IOException, InterruptedException {
         var verification = new SnapshotVerifier(bytes, container, contents, seed).verify(rule);
         return unchanged()
                 ? verification
-                : new Verification.Unsound(
+                : new SnapshotVerdict.Unsound(
                         List.of(
-                                new Finding(
+                                new Corruption(
                                         Kind.CHANGED_WHILE_READ,
                                         0,
                                         "the file was written to while it was read")));
@@ -190,16 +203,16 @@ public final class SnapshotFile implements AutoCloseable {
         arena.close();
     }
 
-    Contents contents() {
+    public BoltBuckets contents() {
         return contents;
     }
 
     /// For hashes that nobody can foresee.
-    long seed() {
+    public long seed() {
         return seed;
     }
 
-    boolean unchanged() throws IOException {
+    public boolean unchanged() throws IOException {
         return Files.exists(path)
                 && Files.size(path) == bytes.length()
                 && Files.getLastModifiedTime(path).toMillis() == modifiedMillis;

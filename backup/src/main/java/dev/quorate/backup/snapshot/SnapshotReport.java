@@ -1,5 +1,8 @@
 package dev.quorate.backup.snapshot;
 
+import dev.quorate.backup.snapshot.bolt.Corruption;
+import dev.quorate.backup.snapshot.bolt.PageLayout;
+
 import java.util.List;
 
 /// What a whole file says of itself, every figure computed from its bytes.
@@ -35,10 +38,10 @@ public record SnapshotReport(
         int hashKv,
         int statusHash,
         SnapshotState state,
-        List<Finding> warnings) {
+        List<Corruption> warnings) {
 
     /// The same file with its trailer appended.
-    SnapshotReport withTrailer() {
+    public SnapshotReport withTrailer() {
         return new SnapshotReport(
                 databaseBytes + PageLayout.TRAILER_BYTES,
                 databaseBytes,

@@ -1,6 +1,16 @@
 package dev.quorate.backup.snapshot;
 
-import dev.quorate.backup.snapshot.Finding.Kind;
+import dev.quorate.backup.snapshot.bolt.BoltBuckets;
+import dev.quorate.backup.snapshot.bolt.BoltFile;
+import dev.quorate.backup.snapshot.bolt.Corruption;
+import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
+import dev.quorate.backup.snapshot.bolt.FileBytes;
+import dev.quorate.backup.snapshot.bolt.SnapshotException;
+import dev.quorate.backup.snapshot.bolt.TrailerRule;
+import dev.quorate.backup.snapshot.mvcc.FileHistory;
+import dev.quorate.backup.snapshot.mvcc.HashKvReader;
+import dev.quorate.backup.snapshot.mvcc.HistoryCheck;
+import dev.quorate.backup.snapshot.mvcc.KeyIndex;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -18,18 +28,18 @@ import java.util.concurrent.FutureTask;
 final class SnapshotVerifier {
 
     private final FileBytes bytes;
-    private final Container container;
-    private final Contents contents;
+    private final BoltFile container;
+    private final BoltBuckets contents;
     private final long seed;
 
-    SnapshotVerifier(FileBytes bytes, Container container, Contents contents, long seed) {
+    SnapshotVerifier(FileBytes bytes, BoltFile container, BoltBuckets contents, long seed) {
         this.bytes = bytes;
         this.container = container;
         this.contents = contents;
         this.seed = seed;
     }
 
-    Verification verify(TrailerRule rule) throws IOException, InterruptedException {
+    SnapshotVerdict verify(TrailerRule rule) throws IOException, InterruptedException {
         var task = new FutureTask<>(new DatabaseDigest(bytes, container));
         var thread = Thread.ofPlatform().name("snapshot-digest").daemon().start(task);
         try {
@@ -39,28 +49,28 @@ final class SnapshotVerifier {
             digest.flatMap(DatabaseDigest.Result::finding).ifPresent(findings::add);
             if (rule == TrailerRule.REQUIRED && !container.trailerPresent() && findings.isEmpty()) {
                 findings.add(
-                        new Finding(
+                        new Corruption(
                                 Kind.TRAILER_MISSING,
                                 bytes.length(),
                                 "the sha256 that ends a snapshot is not there"));
             }
             return findings.isEmpty()
-                    ? new Verification.Sound(
+                    ? new SnapshotVerdict.Sound(
                             pass.orElseThrow()
                                     .report(bytes.length(), container, digest.orElseThrow()))
-                    : new Verification.Unsound(List.copyOf(findings));
+                    : new SnapshotVerdict.Unsound(List.copyOf(findings));
         } finally {
             thread.interrupt();
             thread.join();
         }
     }
 
-    private SnapshotPass readAll() throws IOException, InterruptedException {
+    private SnapshotScan readAll() throws IOException, InterruptedException {
         try (var arena = Arena.ofConfined()) {
             var state = contents.stateReader(contents.pageSet(arena)).read();
             var history = new HistoryCheck(state.compactRevision());
             try (var index = new KeyIndex(seed, history)) {
-                var pass = new SnapshotPass(bytes, contents, state, history, index);
+                var pass = new SnapshotScan(bytes, contents, state, history, index);
                 pass.read(arena);
                 pass.sumCompacted(new HashKvReader(new FileHistory(contents), seed), arena);
                 return pass;
@@ -81,7 +91,7 @@ final class SnapshotVerifier {
     }
 
     /// The outcome of one part of the work, or nothing and its finding in the list.
-    private static <T> Optional<T> attempt(Work<T> work, List<Finding> findings)
+    private static <T> Optional<T> attempt(Work<T> work, List<Corruption> findings)
             throws IOException, InterruptedException {
         try {
             return Optional.of(work.run());

@@ -1,9 +1,17 @@
 package dev.quorate.backup.snapshot;
 
-import dev.quorate.backup.snapshot.Finding.Kind;
 import dev.quorate.backup.snapshot.SnapshotState.Alarm;
 import dev.quorate.backup.snapshot.SnapshotState.Lease;
 import dev.quorate.backup.snapshot.SnapshotState.Member;
+import dev.quorate.backup.snapshot.bolt.BucketList;
+import dev.quorate.backup.snapshot.bolt.BucketName;
+import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
+import dev.quorate.backup.snapshot.bolt.FileBytes;
+import dev.quorate.backup.snapshot.bolt.MetaPage;
+import dev.quorate.backup.snapshot.bolt.OffHeapBitSet;
+import dev.quorate.backup.snapshot.bolt.SnapshotException;
+import dev.quorate.backup.snapshot.bolt.TreeCursor;
+import dev.quorate.backup.snapshot.mvcc.ProtobufReader;
 
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +23,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /// Reads the small buckets into a [SnapshotState].
-final class StateReader {
+public final class StateReader {
 
     private static final int RECORDS_MAX = 10_000;
     private static final int RECORD_BYTES_MAX = 1024 * 1024;
@@ -29,12 +37,12 @@ final class StateReader {
 
     private final FileBytes bytes;
     private final MetaPage meta;
-    private final NumberSet reached;
+    private final OffHeapBitSet reached;
     private final BucketList buckets;
     private long textBytesLeft = TEXT_BYTES_MAX;
 
     /// @param reached set of the pages read so far; each bucket can be read once with it
-    StateReader(FileBytes bytes, MetaPage meta, NumberSet reached, BucketList buckets) {
+    public StateReader(FileBytes bytes, MetaPage meta, OffHeapBitSet reached, BucketList buckets) {
         this.bytes = bytes;
         this.meta = meta;
         this.reached = reached;
@@ -70,7 +78,7 @@ final class StateReader {
     }
 
     /// Gives every lease to the consumer and returns their number.
-    long forEachLease(Consumer<Lease> consumer) throws SnapshotException {
+    public long forEachLease(Consumer<Lease> consumer) throws SnapshotException {
         var reader = new ProtobufReader(bytes, Kind.RECORD_INVALID);
         long[] count = {0};
         forEachRecord(

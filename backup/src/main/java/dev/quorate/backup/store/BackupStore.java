@@ -16,7 +16,7 @@ public interface BackupStore extends AutoCloseable {
     /// `Stored` nobody sees the object, and when it throws there is none (or the old one).
     ///
     /// @throws IOException what the source threw
-    PutResult put(ObjectKey key, ObjectSource source, Condition condition)
+    PutResult put(ObjectKey key, ObjectSource source, PutCondition condition)
             throws IOException, InterruptedException;
 
     /// Reads an object from `offset` (0 to its size) to its end; a lost connection is resumed. The

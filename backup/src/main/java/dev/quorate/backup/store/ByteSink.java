@@ -6,6 +6,6 @@ import java.io.IOException;
 ///
 /// Trouble of the store is thrown as [dev.quorate.OperatorException], so that an `IOException` that
 /// comes out of a source is the source's own, or an interruption.
-interface ByteSink {
+public interface ByteSink {
     void write(byte[] bytes, int offset, int length) throws IOException;
 }

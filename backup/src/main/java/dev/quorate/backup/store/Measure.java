@@ -7,10 +7,10 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /// Size and digest of a run of bytes: what tells whether two objects are the same.
-record Measure(long bytes, String sha256) {
+public record Measure(long bytes, String sha256) {
     private static final int READ_BYTES = 64 << 10;
 
-    static Measure of(InputStream in) throws IOException {
+    public static Measure of(InputStream in) throws IOException {
         var digest = newDigest();
         var buffer = new byte[READ_BYTES];
         var bytes = 0L;

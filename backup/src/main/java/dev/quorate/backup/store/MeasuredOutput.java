@@ -5,12 +5,12 @@ import java.io.OutputStream;
 import java.security.MessageDigest;
 
 /// What a source writes to: measures and passes on. Closing it means nothing, see [ObjectSource].
-final class MeasuredOutput extends OutputStream {
+public final class MeasuredOutput extends OutputStream {
     private final ByteSink sink;
     private final MessageDigest digest = Measure.newDigest();
     private long bytes;
 
-    MeasuredOutput(ByteSink sink) {
+    public MeasuredOutput(ByteSink sink) {
         this.sink = sink;
     }
 
@@ -27,7 +27,7 @@ final class MeasuredOutput extends OutputStream {
     }
 
     /// To be asked once, when all is written.
-    Measure measure() {
+    public Measure measure() {
         return Measure.of(bytes, digest);
     }
 }

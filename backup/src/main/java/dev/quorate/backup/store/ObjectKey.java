@@ -28,7 +28,7 @@ public record ObjectKey(String text) implements Comparable<ObjectKey> {
     }
 
     /// The key that a store's listing shows, or nothing when it is not one of ours.
-    static Optional<ObjectKey> ofListed(String text) {
+    public static Optional<ObjectKey> ofListed(String text) {
         return valid(text) ? Optional.of(new ObjectKey(text)) : Optional.empty();
     }
 

@@ -20,7 +20,7 @@ public record StoreCapabilities(
         IGNORED
     }
 
-    static final StoreCapabilities OF_A_DIRECTORY =
+    public static final StoreCapabilities OF_A_DIRECTORY =
             new StoreCapabilities(ConditionalWrites.HONOURED, ConditionalWrites.HONOURED);
 
     /// What a person should know before trusting it, one sentence each; empty when all is well.

@@ -1,9 +1,9 @@
 package dev.quorate.backup.capture;
 
-import dev.quorate.manager.etcd.ChangeStream;
-import dev.quorate.manager.etcd.Changes;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.WatchClient;
+import dev.quorate.manager.etcd.WatchStream;
 
 import java.time.Duration;
 import java.util.List;
@@ -15,26 +15,26 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /// A cluster of which nothing is asked but its leases.
-final class KnownLeases implements Changes {
+public final class KnownLeases implements WatchClient {
     private final Map<Long, Long> seconds = new ConcurrentHashMap<>();
     private final List<Long> asked = new CopyOnWriteArrayList<>();
     private final AtomicBoolean failing = new AtomicBoolean();
 
-    void grant(long lease, long granted) {
+    public void grant(long lease, long granted) {
         seconds.put(lease, granted);
     }
 
-    void revoke(long lease) {
+    public void revoke(long lease) {
         seconds.remove(lease);
     }
 
     /// The next question about a lease is not answered.
-    void failOnce() {
+    public void failOnce() {
         failing.set(true);
     }
 
     /// The leases that were asked about, in that order.
-    List<Long> asked() {
+    public List<Long> asked() {
         return List.copyOf(asked);
     }
 
@@ -55,7 +55,7 @@ final class KnownLeases implements Changes {
     }
 
     @Override
-    public ChangeStream watch(Endpoint endpoint, long startRevision, Duration deadline) {
+    public WatchStream watch(Endpoint endpoint, long startRevision, Duration deadline) {
         throw new UnsupportedOperationException();
     }
 

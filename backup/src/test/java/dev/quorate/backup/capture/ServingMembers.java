@@ -1,15 +1,15 @@
 package dev.quorate.backup.capture;
 
-import dev.quorate.manager.observe.Answer.Answered;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataOwner;
+import dev.quorate.manager.observe.DataOwner.Stage;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.Data;
-import dev.quorate.manager.observe.Identity;
-import dev.quorate.manager.observe.Identity.Stage;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.Membership.Member;
+import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.nio.file.Path;
 import java.time.Instant;
@@ -63,7 +63,7 @@ final class ServingMembers {
                 spec(i),
                 true,
                 Optional.of(
-                        new Identity(true, "c", "run-1", "c-" + i, Optional.of(id), Stage.JOINED)),
+                        new DataOwner(true, "c", "run-1", "c-" + i, Optional.of(id), Stage.JOINED)),
                 Optional.of(NOON),
                 Data.PRESENT,
                 Optional.empty(),

@@ -3,15 +3,16 @@ package dev.quorate.backup.capture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.backup.archive.TransferListener;
 import dev.quorate.backup.capture.SnapshotDownload.Downloaded;
-import dev.quorate.backup.snapshot.SmallEtcd;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.MemberList;
-import dev.quorate.manager.etcd.Probe;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.MemberId;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -51,7 +52,7 @@ class SnapshotDownloadTest {
         damaged.addAll(whereDamaged);
         return download.to(
                 file,
-                SourceChoice.order(ServingMembers.telling(), "c"),
+                SourceSelector.order(ServingMembers.telling(), "c"),
                 snapshot -> {
                     download.verify(snapshot);
                     return snapshot;
@@ -69,7 +70,8 @@ class SnapshotDownloadTest {
                                 case "members" ->
                                         new MemberList(7, new MemberId(1), 1, true, List.of());
                                 case "probe" ->
-                                        new Probe(Optional.of(status()), true, true, List.of(), "");
+                                        new EndpointProbe(
+                                                Optional.of(status()), true, true, List.of(), "");
                                 case "snapshot" ->
                                         stream((OutputStream) arguments[1], damaged.contains(host));
                                 default ->
@@ -79,8 +81,8 @@ class SnapshotDownloadTest {
                         });
     }
 
-    private Probe.Status status() {
-        return new Probe.Status(
+    private EndpointProbe.Status status() {
+        return new EndpointProbe.Status(
                 7,
                 new MemberId(1),
                 Optional.empty(),
@@ -127,7 +129,7 @@ class SnapshotDownloadTest {
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> download(Set.of("10.0.0.1", "10.0.0.2", "10.0.0.3")))
                 .satisfies(problem -> {
-                    assertThat(problem.code()).isEqualTo("SNAPSHOT_UNSOUND");
+                    assertThat(problem.code()).isEqualTo(ErrorCode.SNAPSHOT_CORRUPT);
                     assertThat(problem.remedy()).contains("quorate member replace c-2");
                 });
         assertThat(file).doesNotExist();

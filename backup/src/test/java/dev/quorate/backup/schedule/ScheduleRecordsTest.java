@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.state.ClusterHome;
+import dev.quorate.manager.state.file.FileClusterState;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -28,35 +29,36 @@ class ScheduleRecordsTest {
     @BeforeEach
     void open() throws IOException {
         Files.createDirectories(directory.resolve("records"));
-        records = new ScheduleRecords(new ClusterHome(directory));
+        records = new ScheduleRecords(new FileClusterState(directory));
     }
 
     @Test
     void aScheduleWithoutARecordBeginsAnew() throws IOException {
-        assertThat(records.standing(Kind.SNAPSHOT)).isEqualTo(Standing.NEW);
-        assertThat(records.order(Kind.SNAPSHOT)).isEqualTo(Order.NONE);
+        assertThat(records.standing(JobType.SNAPSHOT)).isEqualTo(ScheduleStatus.NEW);
+        assertThat(records.order(JobType.SNAPSHOT)).isEqualTo(SchedulePause.NONE);
         assertThat(records.runs()).isEmpty();
     }
 
     @Test
     void whatIsWrittenIsReadAgain() throws IOException {
         var standing =
-                Standing.NEW
+                ScheduleStatus.NEW
                         .done(NOW, NOW, NOW.plusSeconds(3), "backup x")
                         .begun(NOW.plusSeconds(60), NOW.plusSeconds(61))
                         .putOff(NOW.plusSeconds(62), "no quorum");
-        var failed = Standing.NEW.failed(NOW, NOW, "the store is away", "quorate backup list");
-        var pause = Order.NONE.paused(new Order.Pause("ann", "audit", NOW));
+        var failed =
+                ScheduleStatus.NEW.failed(NOW, NOW, "the store is away", "quorate backup list");
+        var pause = SchedulePause.NONE.paused(new SchedulePause.Pause("ann", "audit", NOW));
 
-        records.write(Kind.SNAPSHOT, standing);
-        records.write(Kind.VERIFICATION, failed);
-        records.write(Kind.SNAPSHOT, pause);
-        records.write(Kind.RETENTION, pause.resumed(NOW));
+        records.write(JobType.SNAPSHOT, standing);
+        records.write(JobType.VERIFICATION, failed);
+        records.write(JobType.SNAPSHOT, pause);
+        records.write(JobType.RETENTION, pause.resumed(NOW));
 
-        assertThat(records.standing(Kind.SNAPSHOT)).isEqualTo(standing);
-        assertThat(records.standing(Kind.VERIFICATION)).isEqualTo(failed);
-        assertThat(records.order(Kind.SNAPSHOT)).isEqualTo(pause);
-        assertThat(records.order(Kind.RETENTION)).isEqualTo(pause.resumed(NOW));
+        assertThat(records.standing(JobType.SNAPSHOT)).isEqualTo(standing);
+        assertThat(records.standing(JobType.VERIFICATION)).isEqualTo(failed);
+        assertThat(records.order(JobType.SNAPSHOT)).isEqualTo(pause);
+        assertThat(records.order(JobType.RETENTION)).isEqualTo(pause.resumed(NOW));
     }
 
     @Test
@@ -90,15 +92,15 @@ class ScheduleRecordsTest {
         Files.writeString(directory.resolve("records/schedule-snapshot.json"), "{");
 
         assertThatExceptionOfType(OperatorException.class)
-                .isThrownBy(() -> records.standing(Kind.SNAPSHOT))
+                .isThrownBy(() -> records.standing(JobType.SNAPSHOT))
                 .satisfies(problem -> {
-                    assertThat(problem.code()).isEqualTo("RECORD_DAMAGED");
+                    assertThat(problem.code()).isEqualTo(ErrorCode.RECORD_DAMAGED);
                     assertThat(problem.remedy()).contains("rm ", "schedule-snapshot.json");
                 });
     }
 
-    private static Run run(String note) {
-        return new Run(
-                Run.FORMAT, "snapshot", NOW, "on time", NOW, NOW, "done", note, "", "daemon");
+    private static JobRun run(String note) {
+        return new JobRun(
+                JobRun.FORMAT, "snapshot", NOW, "on time", NOW, NOW, "done", note, "", "daemon");
     }
 }

@@ -2,13 +2,13 @@ package dev.quorate.backup.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.schedule.Due.Later;
-import dev.quorate.backup.schedule.Due.Never;
-import dev.quorate.backup.schedule.Due.Now;
-import dev.quorate.backup.schedule.Due.Paused;
-import dev.quorate.backup.schedule.Due.Reason;
-import dev.quorate.manager.spec.Cron;
-import dev.quorate.manager.spec.Timetable;
+import dev.quorate.backup.schedule.ScheduleDecision.Later;
+import dev.quorate.backup.schedule.ScheduleDecision.Never;
+import dev.quorate.backup.schedule.ScheduleDecision.Now;
+import dev.quorate.backup.schedule.ScheduleDecision.Paused;
+import dev.quorate.backup.schedule.ScheduleDecision.Reason;
+import dev.quorate.manager.spec.cron.Cron;
+import dev.quorate.manager.spec.cron.CronSchedule;
 
 import org.junit.jupiter.api.Test;
 
@@ -21,14 +21,15 @@ class ScheduleTest {
 
     @Test
     void nothingIsDueBeforeItsFirstSlot() {
-        assertThat(hourly(Standing.NEW).at(time("10:45"))).isEqualTo(new Later(time("11:00")));
+        assertThat(hourly(ScheduleStatus.NEW).at(time("10:45")))
+                .isEqualTo(new Later(time("11:00")));
     }
 
     @Test
     void isDueAtItsSlot() {
-        assertThat(hourly(Standing.NEW).at(time("11:00")))
+        assertThat(hourly(ScheduleStatus.NEW).at(time("11:00")))
                 .isEqualTo(new Now(time("11:00"), Reason.ON_TIME));
-        assertThat(hourly(Standing.NEW).at(time("11:00").plusSeconds(40)))
+        assertThat(hourly(ScheduleStatus.NEW).at(time("11:00").plusSeconds(40)))
                 .isEqualTo(new Now(time("11:00"), Reason.ON_TIME));
     }
 
@@ -46,7 +47,7 @@ class ScheduleTest {
 
     @Test
     void whatFailedIsTriedAgainAfterPausesThatGrow() {
-        var failed = Standing.NEW;
+        var failed = ScheduleStatus.NEW;
         var at = time("11:00");
         for (int minutes : new int[] {1, 2, 4, 8, 16}) {
             failed = failed.failed(time("11:00"), at, "the store is away", "");
@@ -64,7 +65,7 @@ class ScheduleTest {
 
     @Test
     void whatIsPutOffIsLookedAtAgainSoon() {
-        var waiting = Standing.NEW.putOff(time("11:00"), "no quorum");
+        var waiting = ScheduleStatus.NEW.putOff(time("11:00"), "no quorum");
 
         assertThat(hourly(waiting).at(time("11:00").plusSeconds(4)))
                 .isEqualTo(new Later(time("11:00").plusSeconds(10)));
@@ -84,21 +85,23 @@ class ScheduleTest {
 
     @Test
     void whatAPersonHadDoneCountsForWhatWasDueBefore() {
-        var asked = Standing.NEW.done(time("11:40"), time("11:40"), time("11:41"), "");
+        var asked = ScheduleStatus.NEW.done(time("11:40"), time("11:40"), time("11:41"), "");
 
         assertThat(hourly(asked).at(time("11:42"))).isEqualTo(new Later(time("12:00")));
     }
 
     @Test
     void whatIsFoundIsNotDoneAgain() {
-        var found = Standing.NEW.found(time("11:00"), time("11:01"), "damaged", "quorate ...");
+        var found =
+                ScheduleStatus.NEW.found(time("11:00"), time("11:01"), "damaged", "quorate ...");
 
         assertThat(hourly(found).at(time("11:02"))).isEqualTo(new Later(time("12:00")));
     }
 
     @Test
     void aPausedOneIsNotDueAndMakesNothingUpLater() {
-        var paused = Order.NONE.paused(new Order.Pause("ann", "audit", time("11:30")));
+        var paused =
+                SchedulePause.NONE.paused(new SchedulePause.Pause("ann", "audit", time("11:30")));
 
         assertThat(hourly(done("11:00"), paused).at(time("17:00"))).isEqualTo(new Paused());
         assertThat(hourly(done("11:00"), paused.resumed(time("17:10"))).at(time("17:10")))
@@ -115,7 +118,7 @@ class ScheduleTest {
     @Test
     void aClockThatHadBeenYearsAheadDoesNotSilenceIt() {
         var ahead = Instant.parse("2031-03-01T11:00:00Z");
-        var done = Standing.NEW.done(ahead, ahead, ahead, "");
+        var done = ScheduleStatus.NEW.done(ahead, ahead, ahead, "");
 
         assertThat(hourly(done).at(time("11:10")))
                 .isEqualTo(new Now(time("11:00"), Reason.MADE_UP));
@@ -128,16 +131,17 @@ class ScheduleTest {
     void whatIsDueOfAClusterThatWasMadeByAClockAheadIsDoneOnce() {
         var ahead = Instant.parse("2031-03-01T11:00:00Z");
 
-        assertThat(hourly(ahead, Standing.NEW, Order.NONE).at(time("11:10")))
+        assertThat(hourly(ahead, ScheduleStatus.NEW, SchedulePause.NONE).at(time("11:10")))
                 .isEqualTo(new Now(time("11:00"), Reason.MADE_UP));
-        assertThat(hourly(ahead, done("11:00"), Order.NONE).at(time("11:11")))
+        assertThat(hourly(ahead, done("11:00"), SchedulePause.NONE).at(time("11:11")))
                 .isEqualTo(new Later(time("12:00")));
     }
 
     @Test
     void whatWasTriedInTheFutureKeepsNothingWaitingForIt() {
-        var failed = Standing.NEW.failed(time("23:00"), time("23:00"), "the store is away", "");
-        var waiting = Standing.NEW.putOff(time("23:00"), "no quorum");
+        var failed =
+                ScheduleStatus.NEW.failed(time("23:00"), time("23:00"), "the store is away", "");
+        var waiting = ScheduleStatus.NEW.putOff(time("23:00"), "no quorum");
 
         assertThat(hourly(failed).at(time("11:05")))
                 .isEqualTo(new Now(time("11:00"), Reason.RETRY));
@@ -149,31 +153,31 @@ class ScheduleTest {
     void aTimetableMayEnd() {
         var once =
                 new Schedule(
-                        Kind.SNAPSHOT,
-                        new Timetable(Cron.parse("0 0 12 1 3 ? 2026"), ZoneId.of("UTC")),
+                        JobType.SNAPSHOT,
+                        new CronSchedule(Cron.parse("0 0 12 1 3 ? 2026"), ZoneId.of("UTC")),
                         CREATED,
                         done("12:00"),
-                        Order.NONE);
+                        SchedulePause.NONE);
 
         assertThat(once.at(time("13:00"))).isEqualTo(new Never());
     }
 
-    private static Standing done(String slot) {
-        return Standing.NEW.done(time(slot), time(slot), time(slot).plusSeconds(2), "");
+    private static ScheduleStatus done(String slot) {
+        return ScheduleStatus.NEW.done(time(slot), time(slot), time(slot).plusSeconds(2), "");
     }
 
-    private static Schedule hourly(Standing standing) {
-        return hourly(standing, Order.NONE);
+    private static Schedule hourly(ScheduleStatus standing) {
+        return hourly(standing, SchedulePause.NONE);
     }
 
-    private static Schedule hourly(Standing standing, Order order) {
+    private static Schedule hourly(ScheduleStatus standing, SchedulePause order) {
         return hourly(CREATED, standing, order);
     }
 
-    private static Schedule hourly(Instant created, Standing standing, Order order) {
+    private static Schedule hourly(Instant created, ScheduleStatus standing, SchedulePause order) {
         return new Schedule(
-                Kind.SNAPSHOT,
-                new Timetable(Cron.parse("0 * * * *"), ZoneId.of("UTC")),
+                JobType.SNAPSHOT,
+                new CronSchedule(Cron.parse("0 * * * *"), ZoneId.of("UTC")),
                 created,
                 standing,
                 order);

@@ -4,24 +4,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.backup.schedule.Due.Later;
-import dev.quorate.backup.schedule.Due.Reason;
-import dev.quorate.backup.schedule.ScheduledWork.Outcome;
-import dev.quorate.backup.schedule.ScheduledWork.Task;
+import dev.quorate.backup.schedule.Job.Outcome;
+import dev.quorate.backup.schedule.Job.Task;
+import dev.quorate.backup.schedule.ScheduleDecision.Later;
+import dev.quorate.backup.schedule.ScheduleDecision.Reason;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.Clusters;
+import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.ClusterSpec.VerificationSettings;
-import dev.quorate.manager.spec.Cron;
-import dev.quorate.manager.spec.EtcdVersion;
-import dev.quorate.manager.spec.LocalClusterSpec;
-import dev.quorate.manager.spec.PortPair;
-import dev.quorate.manager.spec.Timetable;
-import dev.quorate.manager.state.Holds.Role;
-import dev.quorate.manager.state.Home;
+import dev.quorate.manager.spec.cron.Cron;
+import dev.quorate.manager.spec.cron.CronSchedule;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.local.PortPair;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.file.StateDirectory;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,8 +75,8 @@ class YearOfSchedulesTest {
 
     /// One daemon after the other, each of which finds only what the one before has left on disk.
     private final class World {
-        private final Home home;
-        private final Kind kind;
+        private final StateDirectory home;
+        private final JobType kind;
         private final List<Outage> daemons;
         private final Outage store;
         private final Outage quorum;
@@ -83,25 +84,25 @@ class YearOfSchedulesTest {
         private Instant killedAt = END;
 
         World(
-                Kind kind,
+                JobType kind,
                 String cron,
                 Instant begin,
                 List<Outage> daemons,
                 Outage store,
                 Outage quorum)
                 throws IOException {
-            this.home = Home.open(directory);
+            this.home = StateDirectory.open(directory);
             this.kind = kind;
             this.now = begin;
             this.daemons = daemons;
             this.store = store;
             this.quorum = quorum;
-            new Clusters(home, () -> now, new Random(1))
+            new ClusterRegistry(home, () -> now, new Random(1))
                     .prepare(spec(cron), "", Optional.empty())
                     .close();
         }
 
-        List<Run> until(Instant end) throws Exception {
+        List<JobRun> until(Instant end) throws Exception {
             for (var outage : daemons) {
                 live(outage.from());
                 now = outage.to();
@@ -113,7 +114,7 @@ class YearOfSchedulesTest {
         private void live(Instant until) throws Exception {
             killedAt = until;
             try (var cluster = Cluster.open(home, home.cluster("c").orElseThrow(), () -> now)) {
-                var records = new ScheduleRecords(cluster.home());
+                var records = new ScheduleRecords(cluster.state());
                 var runner = new ScheduleRunner(cluster, kind, this::work, "daemon", () -> now);
                 while (now.isBefore(until)) {
                     var schedule = records.schedule(kind, cluster.spec()).orElseThrow();
@@ -130,11 +131,11 @@ class YearOfSchedulesTest {
 
         private Outcome work(Task task) throws IOException {
             if (quorum.covers(now)) {
-                throw problem(Failure.REFUSED, "NO_QUORUM");
+                throw problem(Failure.REFUSED, ErrorCode.NO_QUORUM);
             }
             task.begin().begin();
             if (store.covers(now)) {
-                throw problem(Failure.STORE_UNREACHABLE, "STORE_UNREACHABLE");
+                throw problem(Failure.STORE_UNREACHABLE, ErrorCode.STORE_UNREACHABLE);
             }
             if (now.plus(TAKES).isAfter(killedAt)) {
                 throw new Killed();
@@ -143,8 +144,8 @@ class YearOfSchedulesTest {
             return Outcome.well("stored");
         }
 
-        private static OperatorException problem(Failure failure, String code) {
-            return new OperatorException(failure, code, code, "", "");
+        private static OperatorException problem(Failure failure, ErrorCode code) {
+            return new OperatorException(failure, code, code.name(), "", "");
         }
     }
 
@@ -162,10 +163,11 @@ class YearOfSchedulesTest {
                         Outage.of("2026-06-01T00:30:05Z", "2026-06-01T00:30:09Z"),
                         Outage.of("2026-10-25T00:15:00Z", "2026-10-25T01:45:00Z"));
 
-        var runs = new World(Kind.SNAPSHOT, "30 2 * * *", START, daemons, store, quorum).until(END);
+        var runs =
+                new World(JobType.SNAPSHOT, "30 2 * * *", START, daemons, store, quorum).until(END);
 
         var slots = slots();
-        var expected = new ArrayList<Run>();
+        var expected = new ArrayList<JobRun>();
         for (var slot : slots) {
             var missed = daemons.stream().filter(outage -> outage.covers(slot)).findFirst();
             if (slot.equals(Instant.parse("2026-06-01T00:30:00Z"))) {
@@ -191,22 +193,22 @@ class YearOfSchedulesTest {
     void aFailureThatNobodyForesawIsOne() throws Exception {
         var now = START.plus(Duration.ofDays(1));
         try (var cluster = opened(now)) {
-            ScheduledWork work =
+            Job work =
                     _ -> {
                         throw new IllegalStateException("out of the blue");
                     };
-            var runner = new ScheduleRunner(cluster, Kind.SNAPSHOT, work, "daemon", () -> now);
+            var runner = new ScheduleRunner(cluster, JobType.SNAPSHOT, work, "daemon", () -> now);
 
             assertThatIllegalStateException().isThrownBy(runner::runIfDue);
 
-            var records = new ScheduleRecords(cluster.home());
+            var records = new ScheduleRecords(cluster.state());
             assertThat(records.runs())
                     .singleElement()
                     .satisfies(run -> {
                         assertThat(run.result()).isEqualTo("failed");
                         assertThat(run.note()).isEqualTo("out of the blue");
                     });
-            assertThat(records.standing(Kind.SNAPSHOT).failures()).isEqualTo(1);
+            assertThat(records.standing(JobType.SNAPSHOT).failures()).isEqualTo(1);
         }
     }
 
@@ -215,14 +217,14 @@ class YearOfSchedulesTest {
     void whatIsDueWaitsForWhoeverHoldsTheCluster() throws Exception {
         var now = START.plus(Duration.ofDays(1));
         try (var cluster = opened(now)) {
-            var records = new ScheduleRecords(cluster.home());
-            ScheduledWork work = _ -> Outcome.well("stored");
-            var runner = new ScheduleRunner(cluster, Kind.SNAPSHOT, work, "daemon", () -> now);
+            var records = new ScheduleRecords(cluster.state());
+            Job work = _ -> Outcome.well("stored");
+            var runner = new ScheduleRunner(cluster, JobType.SNAPSHOT, work, "daemon", () -> now);
 
-            try (var _ = cluster.home().holds().takeYielding(Role.BACKUP, "a backup", "another")) {
+            try (var _ = cluster.state().locks().takeYielding(Role.BACKUP, "a backup", "another")) {
                 assertThat(runner.runIfDue()).isEmpty();
                 assertThat(records.runs()).isEmpty();
-                assertThat(records.standing(Kind.SNAPSHOT)).isEqualTo(Standing.NEW);
+                assertThat(records.standing(JobType.SNAPSHOT)).isEqualTo(ScheduleStatus.NEW);
             }
 
             assertThat(runner.runIfDue()).isPresent();
@@ -236,13 +238,13 @@ class YearOfSchedulesTest {
     void aSnapshotWaitsForNoLookAtWhatIsStored() throws Exception {
         var now = START.plus(Duration.ofDays(1));
         try (var cluster = opened(now)) {
-            ScheduledWork work = _ -> Outcome.well("stored");
-            var runner = new ScheduleRunner(cluster, Kind.SNAPSHOT, work, "daemon", () -> now);
+            Job work = _ -> Outcome.well("stored");
+            var runner = new ScheduleRunner(cluster, JobType.SNAPSHOT, work, "daemon", () -> now);
 
             try (var _ =
-                    cluster.home()
-                            .holds()
-                            .takeYielding(Kind.VERIFICATION.role(), "a look", "daemon")) {
+                    cluster.state()
+                            .locks()
+                            .takeYielding(JobType.VERIFICATION.role(), "a look", "daemon")) {
                 assertThat(runner.runIfDue()).isPresent();
             }
         }
@@ -250,8 +252,8 @@ class YearOfSchedulesTest {
 
     /// A cluster with a snapshot each night, of which the first is due by the second day.
     private Cluster opened(Instant now) throws IOException {
-        var home = Home.open(directory);
-        new Clusters(home, () -> START, new Random(1))
+        var home = StateDirectory.open(directory);
+        new ClusterRegistry(home, () -> START, new Random(1))
                 .prepare(spec("30 2 * * *"), "", Optional.empty())
                 .close();
         return Cluster.open(home, home.cluster("c").orElseThrow(), () -> now);
@@ -260,7 +262,7 @@ class YearOfSchedulesTest {
     /// From noon to noon around both changes of the clocks, with nobody there in between.
     @ParameterizedTest(name = "{0}")
     @MethodSource("others")
-    void allElseWhereClocksArePut(Kind kind, String cron, List<Instant> slots) throws Exception {
+    void allElseWhereClocksArePut(JobType kind, String cron, List<Instant> slots) throws Exception {
         var begin = Instant.parse("2026-03-28T12:10:00Z");
         var summer = Outage.of("2026-03-29T12:10:00Z", "2026-10-24T12:10:00Z");
         var end = Instant.parse("2026-10-25T12:10:00Z");
@@ -270,7 +272,7 @@ class YearOfSchedulesTest {
         var missed = latest(slots, summer.to());
         assertThat(runs)
                 .allMatch(run -> run.kind().equals(kind.text()) && run.result().equals("done"))
-                .extracting(Run::slot)
+                .extracting(JobRun::slot)
                 .containsExactlyElementsOf(
                         slots.stream()
                                 .filter(slot -> slot.isAfter(begin) && slot.isBefore(end))
@@ -278,21 +280,21 @@ class YearOfSchedulesTest {
                                 .toList());
         assertThat(runs)
                 .filteredOn(run -> !run.begunAt().equals(run.slot()))
-                .extracting(Run::begunAt)
+                .extracting(JobRun::begunAt)
                 .containsExactly(summer.to());
     }
 
     private static Stream<Arguments> others() {
         return Stream.of(
                 // Hours that pass: of the one that comes twice, both.
-                arguments(Kind.SNAPSHOT, "0 * * * *", each(Duration.ofHours(1), START)),
+                arguments(JobType.SNAPSHOT, "0 * * * *", each(Duration.ofHours(1), START)),
                 // By a timetable of its own.
                 arguments(
-                        Kind.RETENTION,
+                        JobType.RETENTION,
                         "30 2 * * *",
                         each(Duration.ofDays(1), Instant.parse("2026-01-01T05:15:00Z"))),
                 arguments(
-                        Kind.VERIFICATION,
+                        JobType.VERIFICATION,
                         "0 30 2 ? * SUN",
                         slots().stream()
                                 .filter(slot ->
@@ -321,8 +323,8 @@ class YearOfSchedulesTest {
 
     /// It is tried again at each slot, and in between after one minute, two, four, eight, sixteen
     /// and then half an hour each.
-    private static List<Run> without(Outage store, Instant first, List<Instant> slots) {
-        var runs = new ArrayList<Run>();
+    private static List<JobRun> without(Outage store, Instant first, List<Instant> slots) {
+        var runs = new ArrayList<JobRun>();
         var pause = Duration.ofMinutes(1);
         var at = first;
         while (store.covers(at)) {
@@ -346,14 +348,14 @@ class YearOfSchedulesTest {
         return slots.stream().filter(slot -> !slot.isAfter(now)).toList().getLast();
     }
 
-    private static Run done(Instant slot, Reason reason, Instant begun) {
+    private static JobRun done(Instant slot, Reason reason, Instant begun) {
         return run(slot, reason, begun, "done", "stored");
     }
 
-    private static Run run(Instant slot, Reason reason, Instant at, String result, String note) {
-        return new Run(
-                Run.FORMAT,
-                Kind.SNAPSHOT.text(),
+    private static JobRun run(Instant slot, Reason reason, Instant at, String result, String note) {
+        return new JobRun(
+                JobRun.FORMAT,
+                JobType.SNAPSHOT.text(),
                 slot,
                 reason.text(),
                 at,
@@ -365,7 +367,7 @@ class YearOfSchedulesTest {
     }
 
     private ClusterSpec spec(String cron) throws IOException {
-        var timetable = new Timetable(Cron.parse(cron), BERLIN);
+        var timetable = new CronSchedule(Cron.parse(cron), BERLIN);
         var spec =
                 new LocalClusterSpec((_, _) -> List.of(new PortPair(20_001, 20_002)), Set.of())
                         .create("c", 1, EtcdVersion.DEFAULT, directory.resolve("data"));

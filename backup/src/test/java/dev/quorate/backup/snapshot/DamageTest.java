@@ -2,6 +2,8 @@ package dev.quorate.backup.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.backup.snapshot.bolt.SnapshotException;
+
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

@@ -11,10 +11,10 @@ import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 
 /// A snapshot that a real member streamed, and what the member and the official tools said of it.
-record GoldenSnapshot(String name) {
+public record GoldenSnapshot(String name) {
 
     /// An answer of the member to HashKV.
-    record Sample(long revision, long compactRevision, int answer) {}
+    public record Sample(long revision, long compactRevision, int answer) {}
 
     static Stream<String> names() {
         return Stream.concat(
@@ -26,7 +26,7 @@ record GoldenSnapshot(String name) {
                         "3.5.35-compacting", "3.7.3-compacting", "3.5.35-bumped", "3.7.3-bumped"));
     }
 
-    Path unpack(Path directory) throws IOException {
+    public Path unpack(Path directory) throws IOException {
         var file = directory.resolve(name);
         try (var packed = new GZIPInputStream(resource(name + ".db.gz"))) {
             Files.copy(packed, file);
@@ -34,7 +34,7 @@ record GoldenSnapshot(String name) {
         return file;
     }
 
-    Properties properties() throws IOException {
+    public Properties properties() throws IOException {
         var properties = new Properties();
         try (var in = resource(name + ".properties")) {
             properties.load(in);
@@ -42,7 +42,7 @@ record GoldenSnapshot(String name) {
         return properties;
     }
 
-    List<Sample> samples() throws IOException {
+    public List<Sample> samples() throws IOException {
         var properties = properties();
         return properties.stringPropertyNames().stream()
                 .filter(key -> key.startsWith("hashKv."))

@@ -2,6 +2,8 @@ package dev.quorate.backup.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.backup.snapshot.mvcc.HashKv;
+
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;

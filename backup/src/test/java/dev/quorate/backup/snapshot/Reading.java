@@ -1,44 +1,47 @@
 package dev.quorate.backup.snapshot;
 
-import dev.quorate.backup.snapshot.Finding.Kind;
+import dev.quorate.backup.snapshot.bolt.Corruption;
+import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
+import dev.quorate.backup.snapshot.bolt.SnapshotException;
+import dev.quorate.backup.snapshot.bolt.TrailerRule;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
 /// What the reader says of a file, in one word where tests ask for no more.
-final class Reading {
+public final class Reading {
 
     private Reading() {}
 
-    static SnapshotReport sound(Path file) throws IOException, InterruptedException {
+    public static SnapshotReport sound(Path file) throws IOException, InterruptedException {
         try (var snapshot = SnapshotFile.open(file)) {
             return switch (snapshot.verify(TrailerRule.REQUIRED)) {
-                case Verification.Sound(var report) -> report;
-                case Verification.Unsound(var findings) ->
+                case SnapshotVerdict.Sound(var report) -> report;
+                case SnapshotVerdict.Unsound(var findings) ->
                         throw new AssertionError("unsound: " + findings);
             };
         }
     }
 
     /// What is wrong with a file that shall have its trailer, whether it shows at opening or later.
-    static List<Finding> findings(Path file) throws IOException, InterruptedException {
+    public static List<Corruption> findings(Path file) throws IOException, InterruptedException {
         return findings(file, TrailerRule.REQUIRED);
     }
 
-    static List<Finding> findings(Path file, TrailerRule rule)
+    public static List<Corruption> findings(Path file, TrailerRule rule)
             throws IOException, InterruptedException {
         try (var snapshot = SnapshotFile.open(file)) {
             return switch (snapshot.verify(rule)) {
-                case Verification.Sound _ -> List.of();
-                case Verification.Unsound(var findings) -> findings;
+                case SnapshotVerdict.Sound _ -> List.of();
+                case SnapshotVerdict.Unsound(var findings) -> findings;
             };
         } catch (SnapshotException e) {
             return List.of(e.finding());
         }
     }
 
-    static List<Kind> kinds(Path file) throws IOException, InterruptedException {
-        return findings(file).stream().map(Finding::kind).toList();
+    public static List<Kind> kinds(Path file) throws IOException, InterruptedException {
+        return findings(file).stream().map(Corruption::kind).toList();
     }
 }

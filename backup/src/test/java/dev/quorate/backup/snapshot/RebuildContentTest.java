@@ -2,6 +2,13 @@ package dev.quorate.backup.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.backup.snapshot.mvcc.Event;
+import dev.quorate.backup.snapshot.mvcc.ListedEvents;
+import dev.quorate.backup.snapshot.mvcc.RandomHistory;
+import dev.quorate.backup.snapshot.rebuild.LeaseTtls;
+import dev.quorate.backup.snapshot.rebuild.Rebuild;
+import dev.quorate.backup.snapshot.rebuild.RebuildResult;
+
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -221,7 +228,7 @@ final class RebuildContentTest {
         };
     }
 
-    private Rebuilt withLeaseSevenOfNineSeconds(LeaseTtls known) throws Exception {
+    private RebuildResult withLeaseSevenOfNineSeconds(LeaseTtls known) throws Exception {
         var builder =
                 SnapshotBuilder.small()
                         .record("lease", SnapshotBuilder.bigEndian(7), new byte[] {8, 7, 16, 9}, 0);
@@ -268,7 +275,7 @@ final class RebuildContentTest {
         return events;
     }
 
-    private Rebuilt write(Rebuild plan) throws IOException, InterruptedException {
+    private RebuildResult write(Rebuild plan) throws IOException, InterruptedException {
         var target = directory.resolve("rebuilt.db");
         Files.deleteIfExists(target);
         var rebuilt = plan.writeTo(target);
@@ -276,7 +283,7 @@ final class RebuildContentTest {
         return rebuilt;
     }
 
-    private static Map<Long, Long> leases(Rebuilt rebuilt) throws IOException {
+    private static Map<Long, Long> leases(RebuildResult rebuilt) throws IOException {
         var leases = new HashMap<Long, Long>();
         try (var file = SnapshotFile.open(rebuilt.file())) {
             file.forEachLease(lease -> leases.put(lease.id(), lease.ttlSeconds()));

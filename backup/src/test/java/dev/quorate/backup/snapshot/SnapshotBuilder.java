@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.TreeMap;
 
 /// Builds small snapshot files page by page, whole ones; [SnapshotBytes] then does them harm.
-final class SnapshotBuilder {
+public final class SnapshotBuilder {
 
     private final TreeMap<String, TreeMap<byte[], Record>> buckets = new TreeMap<>();
     private final List<byte[]> pages = new ArrayList<>();
@@ -26,7 +26,7 @@ final class SnapshotBuilder {
     record Record(byte[] key, byte[] value, int type) {}
 
     /// A file with the buckets that every etcd has, and nothing in them but what a boot leaves.
-    static SnapshotBuilder empty() {
+    public static SnapshotBuilder empty() {
         var builder = new SnapshotBuilder();
         for (var bucket :
                 List.of(
@@ -51,7 +51,7 @@ final class SnapshotBuilder {
     }
 
     /// A file with a little history: puts, an overwrite, a deletion, on several leaves.
-    static SnapshotBuilder small() {
+    public static SnapshotBuilder small() {
         var builder = empty().leafRecordsMax(4);
         for (int i = 0; i < 12; i++) {
             builder.put(2 + i, 0, "key/" + i, 2 + i, 1, "value " + i);
@@ -59,62 +59,63 @@ final class SnapshotBuilder {
         return builder.put(14, 0, "key/3", 5, 2, "again").delete(15, 0, "key/4");
     }
 
-    SnapshotBuilder pageBytes(int bytes) {
+    public SnapshotBuilder pageBytes(int bytes) {
         pageBytes = bytes;
         return this;
     }
 
     /// Cuts buckets into leaves of so many records, under as many levels of branches as that takes.
-    SnapshotBuilder leafRecordsMax(int records) {
+    public SnapshotBuilder leafRecordsMax(int records) {
         leafRecordsMax = records;
         return this;
     }
 
     /// Keeps the `key` bucket inside the list of buckets, as in a very small cluster.
-    SnapshotBuilder inlineKeys() {
+    public SnapshotBuilder inlineKeys() {
         inlineKeys = true;
         return this;
     }
 
     /// Writes the list of free pages, as on systems other than Linux, with so many of them.
-    SnapshotBuilder freelist(int pagesFree) {
+    public SnapshotBuilder freelist(int pagesFree) {
         freelist = true;
         freePages = pagesFree;
         return this;
     }
 
-    SnapshotBuilder without(String bucket) {
+    public SnapshotBuilder without(String bucket) {
         buckets.remove(bucket);
         return this;
     }
 
-    SnapshotBuilder record(String bucket, String key, byte[] value) {
+    public SnapshotBuilder record(String bucket, String key, byte[] value) {
         return record(bucket, utf8(key), value, 0);
     }
 
-    SnapshotBuilder record(String bucket, byte[] key, byte[] value, int type) {
+    public SnapshotBuilder record(String bucket, byte[] key, byte[] value, int type) {
         buckets.computeIfAbsent(bucket, name -> new TreeMap<>(Arrays::compareUnsigned))
                 .put(key, new Record(key, value, type));
         return this;
     }
 
-    SnapshotBuilder put(long main, long sub, String key, long created, long version, String value) {
+    public SnapshotBuilder put(
+            long main, long sub, String key, long created, long version, String value) {
         return record(
                 "key", revision(main, sub), keyValue(key, created, main, version, value, 0), 0);
     }
 
-    SnapshotBuilder delete(long main, long sub, String key) {
+    public SnapshotBuilder delete(long main, long sub, String key) {
         var name = Arrays.copyOf(revision(main, sub), 18);
         name[17] = 't';
         return record("key", name, keyValue(key, 0, 0, 0, "", 0), 0);
     }
 
-    SnapshotBuilder compacted(long scheduled, long finished) {
+    public SnapshotBuilder compacted(long scheduled, long finished) {
         record("meta", "scheduledCompactRev", revision(scheduled, 0));
         return record("meta", "finishedCompactRev", revision(finished, 0));
     }
 
-    SnapshotBytes build() {
+    public SnapshotBytes build() {
         pages.add(new byte[pageBytes]);
         pages.add(new byte[pageBytes]);
         var roots = new ArrayList<Record>();
@@ -260,19 +261,19 @@ final class SnapshotBuilder {
         return header.putLong(root).putLong(0);
     }
 
-    static byte[] revision(long main, long sub) {
+    public static byte[] revision(long main, long sub) {
         return ByteBuffer.allocate(17).putLong(main).put((byte) '_').putLong(sub).array();
     }
 
-    static byte[] bigEndian(long number) {
+    public static byte[] bigEndian(long number) {
         return ByteBuffer.allocate(8).putLong(number).array();
     }
 
-    static byte[] utf8(String text) {
+    public static byte[] utf8(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    static byte[] keyValue(
+    public static byte[] keyValue(
             String key, long created, long modified, long version, String value, long lease) {
         var encoded = new ByteArrayOutputStream();
         text(encoded, 0x0a, key);
@@ -299,7 +300,7 @@ final class SnapshotBuilder {
         }
     }
 
-    static void varint(ByteArrayOutputStream encoded, long number) {
+    public static void varint(ByteArrayOutputStream encoded, long number) {
         long rest = number;
         while ((rest & ~0x7FL) != 0) {
             encoded.write((int) (rest & 0x7F) | 0x80);

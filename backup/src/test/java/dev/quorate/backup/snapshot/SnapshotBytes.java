@@ -11,73 +11,73 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 
 /// A snapshot file in memory, to be damaged at a chosen place.
-final class SnapshotBytes {
+public final class SnapshotBytes {
 
     private byte[] bytes;
     private final int pageBytes;
 
-    SnapshotBytes(byte[] bytes, int pageBytes) {
+    public SnapshotBytes(byte[] bytes, int pageBytes) {
         this.bytes = bytes;
         this.pageBytes = pageBytes;
     }
 
-    byte[] array() {
+    public byte[] array() {
         return bytes;
     }
 
-    int length() {
+    public int length() {
         return bytes.length;
     }
 
-    int pages() {
+    public int pages() {
         return bytes.length / pageBytes;
     }
 
-    SnapshotBytes resize(int length) {
+    public SnapshotBytes resize(int length) {
         bytes = Arrays.copyOf(bytes, length);
         return this;
     }
 
-    SnapshotBytes flip(int offset, int bit) {
+    public SnapshotBytes flip(int offset, int bit) {
         bytes[offset] ^= (byte) (1 << bit);
         return this;
     }
 
-    SnapshotBytes setByte(int offset, int value) {
+    public SnapshotBytes setByte(int offset, int value) {
         bytes[offset] = (byte) value;
         return this;
     }
 
-    SnapshotBytes setShort(int offset, int value) {
+    public SnapshotBytes setShort(int offset, int value) {
         buffer().putShort(offset, (short) value);
         return this;
     }
 
-    SnapshotBytes setInt(int offset, long value) {
+    public SnapshotBytes setInt(int offset, long value) {
         buffer().putInt(offset, (int) value);
         return this;
     }
 
-    SnapshotBytes setLong(int offset, long value) {
+    public SnapshotBytes setLong(int offset, long value) {
         buffer().putLong(offset, value);
         return this;
     }
 
-    long longAt(int offset) {
+    public long longAt(int offset) {
         return buffer().getLong(offset);
     }
 
-    int intAt(int offset) {
+    public int intAt(int offset) {
         return buffer().getInt(offset);
     }
 
     /// Offset of the page where the list of buckets begins.
-    int rootOffset() {
+    public int rootOffset() {
         return (int) longAt(32) * pageBytes;
     }
 
     /// Offset of the header of a bucket: the value of its element in the list.
-    int bucketOffset(String name) {
+    public int bucketOffset(String name) {
         int root = rootOffset();
         for (int i = 0; i < (buffer().getShort(root + 10) & 0xFFFF); i++) {
             int element = root + 16 + 16 * i;
@@ -91,12 +91,12 @@ final class SnapshotBytes {
     }
 
     /// Offset of the first page of a bucket that is not inline.
-    int treeOffset(String name) {
+    public int treeOffset(String name) {
         return (int) longAt(bucketOffset(name)) * pageBytes;
     }
 
     /// Makes the checksums of both meta pages right again.
-    SnapshotBytes sealMeta() {
+    public SnapshotBytes sealMeta() {
         for (int page = 0; page < 2; page++) {
             int offset = page * pageBytes;
             setLong(offset + 72, metaChecksum(buffer(), offset));
@@ -105,11 +105,11 @@ final class SnapshotBytes {
     }
 
     /// Makes the trailer right again, so that only the structure can tell.
-    SnapshotBytes sealTrailer() {
+    public SnapshotBytes sealTrailer() {
         return resize(bytes.length - 32).appendTrailer();
     }
 
-    SnapshotBytes appendTrailer() {
+    public SnapshotBytes appendTrailer() {
         int end = bytes.length;
         var digest = sha256().digest(bytes);
         resize(end + 32);
@@ -117,7 +117,7 @@ final class SnapshotBytes {
         return this;
     }
 
-    Path write(Path directory) throws IOException {
+    public Path write(Path directory) throws IOException {
         return Files.write(directory.resolve("snapshot.db"), bytes);
     }
 

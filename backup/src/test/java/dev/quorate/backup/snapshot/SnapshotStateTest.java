@@ -3,10 +3,11 @@ package dev.quorate.backup.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.quorate.backup.snapshot.Finding.Kind;
 import dev.quorate.backup.snapshot.SnapshotState.Alarm;
 import dev.quorate.backup.snapshot.SnapshotState.Lease;
 import dev.quorate.backup.snapshot.SnapshotState.Member;
+import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
+import dev.quorate.backup.snapshot.bolt.SnapshotException;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

@@ -2,7 +2,13 @@ package dev.quorate.backup.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.snapshot.RandomHistory.Change;
+import dev.quorate.backup.snapshot.bolt.Corruption;
+import dev.quorate.backup.snapshot.bolt.TrailerRule;
+import dev.quorate.backup.snapshot.mvcc.HashKv;
+import dev.quorate.backup.snapshot.mvcc.RandomHistory;
+import dev.quorate.backup.snapshot.mvcc.RandomHistory.Change;
+import dev.quorate.backup.snapshot.mvcc.TombstoneRule;
+import dev.quorate.backup.snapshot.rebuild.Rebuild;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -101,8 +107,8 @@ final class WrongMergeTest {
 
         assertThat(written().warnings())
                 .first()
-                .extracting(Finding::kind)
-                .isEqualTo(Finding.Kind.HISTORY_INCONSISTENT);
+                .extracting(Corruption::kind)
+                .isEqualTo(Corruption.Kind.HISTORY_INCONSISTENT);
         assertThat(written().hashes()).isNotEqualTo(expectedHashes());
     }
 
@@ -127,7 +133,7 @@ final class WrongMergeTest {
         }
 
         assertThat(Reading.kinds(builder.build().write(directory)))
-                .containsExactly(Finding.Kind.KEY_VALUE_INVALID);
+                .containsExactly(Corruption.Kind.KEY_VALUE_INVALID);
     }
 
     @Test
@@ -144,7 +150,7 @@ final class WrongMergeTest {
         }
 
         assertThat(Reading.kinds(builder.build().write(directory)))
-                .containsExactly(Finding.Kind.KEY_VALUE_INVALID);
+                .containsExactly(Corruption.Kind.KEY_VALUE_INVALID);
     }
 
     @Test
@@ -190,15 +196,17 @@ final class WrongMergeTest {
     }
 
     /// @param hashes without a compaction, and with one in the middle
-    private record Written(List<Finding> findings, List<Finding> warnings, List<HashKv> hashes) {}
+    private record Written(
+            List<Corruption> findings, List<Corruption> warnings, List<HashKv> hashes) {}
 
     private Written written() throws IOException, InterruptedException {
         try (var file = open(builder())) {
             var hashes = List.of(file.hashKv(0, -1), file.hashKv(0, history.revision() / 2));
             return switch (file.verify(TrailerRule.REQUIRED)) {
-                case Verification.Sound(var report) ->
+                case SnapshotVerdict.Sound(var report) ->
                         new Written(List.of(), report.warnings(), hashes);
-                case Verification.Unsound(var findings) -> new Written(findings, List.of(), hashes);
+                case SnapshotVerdict.Unsound(var findings) ->
+                        new Written(findings, List.of(), hashes);
             };
         }
     }

@@ -4,7 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.HttpServer;
 
-import dev.quorate.manager.spec.StoreAddress;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -14,9 +15,9 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /// An S3 server that a test plays on this machine.
-final class LocalS3 {
+public final class LocalS3 {
     /// How it lists a bucket without objects.
-    static final String NOTHING =
+    public static final String NOTHING =
             """
             <?xml version="1.0" encoding="UTF-8"?>
             <ListBucketResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/">
@@ -27,7 +28,7 @@ final class LocalS3 {
     private LocalS3() {}
 
     /// Answers whatever is asked with a document, until it is stopped.
-    static HttpServer serve(Supplier<String> document) throws IOException {
+    public static HttpServer serve(Supplier<String> document) throws IOException {
         var server =
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext(
@@ -44,7 +45,7 @@ final class LocalS3 {
         return server;
     }
 
-    static BackupStore open(int port) {
+    public static BackupStore open(int port) {
         var options =
                 new StoreAddress.Options(
                         Optional.of(URI.create("http://127.0.0.1:" + port)),

@@ -14,7 +14,7 @@ public abstract class StoreAround implements BackupStore {
     }
 
     @Override
-    public PutResult put(ObjectKey key, ObjectSource source, Condition condition)
+    public PutResult put(ObjectKey key, ObjectSource source, PutCondition condition)
             throws IOException, InterruptedException {
         return sound.put(key, source, condition);
     }

@@ -1,15 +1,16 @@
 package dev.quorate.backup.store;
 
-import static dev.quorate.backup.store.Condition.IF_ABSENT;
+import static dev.quorate.backup.store.PutCondition.IF_ABSENT;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.github.luben.zstd.ZstdOutputStream;
 
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.PutResult.AlreadyThere;
 import dev.quorate.backup.store.PutResult.Stored;
-import dev.quorate.manager.spec.StoreAddress;
+import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -155,10 +156,10 @@ public interface StoreContract {
     default void replacesWhenToldTo(int length) throws Exception {
         try (var store = open()) {
             var key = new ObjectKey("prod/cluster.json");
-            store.put(key, ObjectSource.of(new byte[] {1}), Condition.ALWAYS);
+            store.put(key, ObjectSource.of(new byte[] {1}), PutCondition.ALWAYS);
             var second = Sample.bytes(2, length);
 
-            var result = store.put(key, ObjectSource.of(second), Condition.ALWAYS);
+            var result = store.put(key, ObjectSource.of(second), PutCondition.ALWAYS);
 
             assertThat(result).isInstanceOf(Stored.class);
             assertThat(read(store, key)).isEqualTo(second);
@@ -366,7 +367,7 @@ public interface StoreContract {
                                                 return store.put(
                                                         new ObjectKey(key),
                                                         ObjectSource.of(new byte[] {1}),
-                                                        Condition.ALWAYS);
+                                                        PutCondition.ALWAYS);
                                             } catch (IOException | InterruptedException e) {
                                                 throw new IllegalStateException(e);
                                             }

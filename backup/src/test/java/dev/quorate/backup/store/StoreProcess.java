@@ -1,7 +1,8 @@
 package dev.quorate.backup.store;
 
 import dev.quorate.OperatorException;
-import dev.quorate.manager.spec.StoreAddress;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -59,7 +60,7 @@ public final class StoreProcess {
             var key = new ObjectKey(arguments[4]);
             var bytes = Long.parseLong(arguments[5]);
             var source = arguments[3].equals("hang") ? hanging(bytes) : Sample.stream(1, bytes);
-            System.out.println("RESULT " + store.put(key, source, Condition.IF_ABSENT));
+            System.out.println("RESULT " + store.put(key, source, PutCondition.IF_ABSENT));
         } catch (OperatorException e) {
             System.out.println("REFUSED " + e.code() + " " + e.problem());
         }

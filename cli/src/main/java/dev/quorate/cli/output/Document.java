@@ -1,5 +1,7 @@
 package dev.quorate.cli.output;
 
+import com.fasterxml.jackson.annotation.JsonValue;
+
 import dev.quorate.manager.state.JsonFormat;
 
 import org.jspecify.annotations.Nullable;
@@ -28,6 +30,7 @@ public final class Document {
         return new Document().with("items", items.stream().map(item -> item.fields).toList());
     }
 
+    @JsonValue
     public Map<String, @Nullable Object> fields() {
         return fields;
     }

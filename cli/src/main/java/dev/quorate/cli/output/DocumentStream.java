@@ -1,7 +1,5 @@
 package dev.quorate.cli.output;
 
-import dev.quorate.manager.state.JsonFormat;
-
 import java.io.PrintWriter;
 
 /// A document with a list of `items` that is printed while the items are found, so that its length
@@ -19,13 +17,13 @@ public final class DocumentStream {
         this.format = format;
     }
 
-    public void item(Document item) {
+    public void item(Object item) {
         if (format == Format.YAML) {
             out.println(items == 0 ? "items:" : "");
-            out.print("- " + item.yaml().replace("\n", "\n  "));
+            out.print("- " + Documents.yaml(item).replace("\n", "\n  "));
         } else {
             out.println(items == 0 ? "{\"items\": [" : ",");
-            out.print(item.line());
+            out.print(Documents.line(item));
         }
         items++;
     }
@@ -37,25 +35,18 @@ public final class DocumentStream {
 
     /// Ends the document.
     ///
-    /// @param more fields that stand behind the items
-    public void end(Document more) {
+    /// @param more a record whose fields follow the items
+    public void end(Object more) {
+        var fields = Documents.line(more);
+        var none = fields.equals("{}");
         if (format == Format.YAML) {
             out.println(items == 0 ? "items: []" : "");
-            if (!more.fields().isEmpty()) {
-                out.println(more.yaml());
+            if (!none) {
+                out.println(Documents.yaml(more));
             }
         } else {
             out.print(items == 0 ? "{\"items\": [" : System.lineSeparator());
-            out.print("]");
-            more.fields()
-                    .forEach((name, value) ->
-                            out.print(
-                                    ", %s: %s"
-                                            .formatted(
-                                                    JsonFormat.mapper().writeValueAsString(name),
-                                                    JsonFormat.mapper()
-                                                            .writeValueAsString(value))));
-            out.println("}");
+            out.println(none ? "]}" : "], " + fields.substring(1));
         }
         out.flush();
     }

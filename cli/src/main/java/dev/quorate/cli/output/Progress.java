@@ -1,6 +1,7 @@
 package dev.quorate.cli.output;
 
-import dev.quorate.backup.archive.TransferListener;
+import dev.quorate.Text;
+import dev.quorate.app.ProgressListener;
 
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -8,7 +9,7 @@ import java.util.function.LongSupplier;
 
 /// Shows how far long work is, on standard error, once it has taken two seconds: a bar that redraws
 /// itself on a terminal, else a plain line every two seconds. Quick work shows nothing.
-public final class Progress implements TransferListener, AutoCloseable {
+public final class Progress implements ProgressListener.Transfer {
     private static final long LINE_NANOS = Duration.ofSeconds(2).toNanos();
     private static final long BAR_NANOS = Duration.ofMillis(200).toNanos();
     private static final int BAR_CELLS = 30;

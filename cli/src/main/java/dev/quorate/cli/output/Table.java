@@ -1,5 +1,7 @@
 package dev.quorate.cli.output;
 
+import dev.quorate.Text;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -40,6 +42,10 @@ public final class Table {
                     "%d cells under %d headings".formatted(cells.length, headings.size()));
         }
         rows.add(List.of(cells).stream().map(Table::shown).toList());
+    }
+
+    public boolean isEmpty() {
+        return rows.isEmpty();
     }
 
     private static String shown(String cell) {

@@ -2,6 +2,8 @@ package dev.quorate.cli.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Text;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.List;

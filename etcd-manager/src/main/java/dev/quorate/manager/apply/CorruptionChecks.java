@@ -1,6 +1,6 @@
 package dev.quorate.manager.apply;
 
-import dev.quorate.manager.spec.EtcdVersion;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.util.Arrays;
 import java.util.LinkedHashMap;

@@ -1,8 +1,8 @@
 package dev.quorate.manager.apply;
 
 import dev.quorate.certs.MemberFiles;
-import dev.quorate.manager.plan.PlanStep.Peer;
-import dev.quorate.manager.plan.PlanStep.StartMode;
+import dev.quorate.manager.plan.model.PlanStep.Peer;
+import dev.quorate.manager.plan.model.PlanStep.StartMode;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
 

@@ -14,12 +14,12 @@ import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.Observer;
-import dev.quorate.manager.plan.PlanStep;
-import dev.quorate.manager.plan.PlanStep.AddLearner;
-import dev.quorate.manager.plan.PlanStep.MoveLeader;
-import dev.quorate.manager.plan.PlanStep.PromoteLearner;
-import dev.quorate.manager.plan.PlanStep.RemoveMember;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.plan.model.PlanStep.AddLearner;
+import dev.quorate.manager.plan.model.PlanStep.MoveLeader;
+import dev.quorate.manager.plan.model.PlanStep.PromoteLearner;
+import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -152,13 +152,13 @@ public final class MembershipChanger {
             case PromoteLearner promote -> new MembershipChange.Promote(promote.id());
             case RemoveMember remove -> new MembershipChange.Remove(remove.id());
             case MoveLeader move -> new MembershipChange.MoveLeader(move.to());
-            case PlanStep.PermitMember _,
-                    PlanStep.PermitRestored _,
-                    PlanStep.PlaceData _,
+            case PlanStep.PrepareHost _,
+                    PlanStep.PrepareHostForRestore _,
+                    PlanStep.InstallRestoredData _,
                     PlanStep.StartMember _,
-                    PlanStep.LatchMember _,
+                    PlanStep.RecordMemberId _,
                     PlanStep.StopMember _,
-                    PlanStep.SetAside _ ->
+                    PlanStep.QuarantineData _ ->
                     throw new IllegalArgumentException(step + " is no change of membership");
         };
     }

@@ -5,31 +5,31 @@ import dev.quorate.certs.AlternativeName;
 import dev.quorate.manager.apply.StepOutcome.Applied;
 import dev.quorate.manager.apply.StepOutcome.Failed;
 import dev.quorate.manager.host.Host;
-import dev.quorate.manager.host.Host.StartOrder;
+import dev.quorate.manager.host.Host.LaunchSpec;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.HostFacts.MemberProcess;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
-import dev.quorate.manager.plan.PlanStep;
-import dev.quorate.manager.plan.PlanStep.AddLearner;
-import dev.quorate.manager.plan.PlanStep.LatchMember;
-import dev.quorate.manager.plan.PlanStep.MoveLeader;
-import dev.quorate.manager.plan.PlanStep.PermitMember;
-import dev.quorate.manager.plan.PlanStep.PermitRestored;
-import dev.quorate.manager.plan.PlanStep.PlaceData;
-import dev.quorate.manager.plan.PlanStep.PromoteLearner;
-import dev.quorate.manager.plan.PlanStep.RemoveMember;
-import dev.quorate.manager.plan.PlanStep.SetAside;
-import dev.quorate.manager.plan.PlanStep.StartMember;
-import dev.quorate.manager.plan.PlanStep.StartMode;
-import dev.quorate.manager.plan.PlanStep.StopMember;
-import dev.quorate.manager.release.Binary;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.plan.model.PlanStep.AddLearner;
+import dev.quorate.manager.plan.model.PlanStep.InstallRestoredData;
+import dev.quorate.manager.plan.model.PlanStep.MoveLeader;
+import dev.quorate.manager.plan.model.PlanStep.PrepareHost;
+import dev.quorate.manager.plan.model.PlanStep.PrepareHostForRestore;
+import dev.quorate.manager.plan.model.PlanStep.PromoteLearner;
+import dev.quorate.manager.plan.model.PlanStep.QuarantineData;
+import dev.quorate.manager.plan.model.PlanStep.RecordMemberId;
+import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
+import dev.quorate.manager.plan.model.PlanStep.StartMember;
+import dev.quorate.manager.plan.model.PlanStep.StartMode;
+import dev.quorate.manager.plan.model.PlanStep.StopMember;
 import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.MemberId;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,12 +51,12 @@ import java.util.Optional;
 /// @param rebuilt the data of a restore; for other operations there is none to place
 public record StepExecutor(
         ClusterSpec spec,
-        RecordTemplate owner,
+        IdentityTemplate owner,
         MembershipChanger membership,
         Host hosts,
         MemberCertificates certificates,
         EtcdBinaries binaries,
-        Optional<RebuiltData> rebuilt,
+        Optional<RestoredData> rebuilt,
         InstantSource clock) {
     private static final Logger LOG = LoggerFactory.getLogger(StepExecutor.class);
 
@@ -83,7 +83,7 @@ public record StepExecutor(
     public StepOutcome execute(PlanStep step, ClusterView seen, Permission permission)
             throws IOException, InterruptedException {
         return switch (step) {
-            case PermitMember permit ->
+            case PrepareHost permit ->
                     permit(
                             permit.host(),
                             permit.member(),
@@ -91,7 +91,7 @@ public record StepExecutor(
                             permit.id(),
                             IdentityRecord.State.PERMITTED,
                             permission);
-            case PermitRestored permit ->
+            case PrepareHostForRestore permit ->
                     permit(
                             permit.host(),
                             permit.member(),
@@ -99,13 +99,13 @@ public record StepExecutor(
                             Optional.empty(),
                             IdentityRecord.State.PLACED,
                             permission);
-            case PlaceData place -> place(place, seen, permission);
+            case InstallRestoredData place -> place(place, seen, permission);
             case StartMember start -> start(start, seen, permission);
-            case LatchMember latch -> latch(latch, permission);
+            case RecordMemberId latch -> latch(latch, permission);
             case StopMember stop -> stop(stop, seen, permission);
-            case SetAside aside -> {
+            case QuarantineData aside -> {
                 permission.check();
-                var place = hosts.setAside(host(aside.host()), aside.reason());
+                var place = hosts.quarantine(host(aside.host()), aside.reason());
                 if (!livesElsewhere(aside, seen)) {
                     forget(aside.member(), permission);
                 }
@@ -153,7 +153,7 @@ public record StepExecutor(
 
     /// Whether another hand has given its name, and with it its certificates, to a member at
     /// another place.
-    private static boolean livesElsewhere(SetAside aside, ClusterView seen) {
+    private static boolean livesElsewhere(QuarantineData aside, ClusterView seen) {
         return seen.members().stream()
                         .filter(other -> other.member().name().equals(aside.member()))
                         .anyMatch(other ->
@@ -166,8 +166,8 @@ public record StepExecutor(
                         .anyMatch(who -> who.member().equals(aside.member()));
     }
 
-    /// Whether no [SetAside] will follow, and nobody else has its name: another hand may have given
-    /// it again.
+    /// Whether no [QuarantineData] will follow, and nobody else has its name: another hand may have
+    /// given it again.
     private static boolean leavesNothing(RemoveMember removed, ClusterView seen) {
         var name = removed.member();
         return seen.member(removed.id())
@@ -220,7 +220,7 @@ public record StepExecutor(
         return new Applied(Map.of());
     }
 
-    private StepOutcome place(PlaceData step, ClusterView seen, Permission permission)
+    private StepOutcome place(InstallRestoredData step, ClusterView seen, Permission permission)
             throws IOException, InterruptedException {
         var host = host(step.host());
         var peers =
@@ -235,7 +235,7 @@ public record StepExecutor(
                         .toList();
         var directory =
                 rebuilt.orElseThrow(() -> new IllegalStateException("no rebuilt data for " + step))
-                        .prepare(step.member(), peers, step.incarnation(), RebuiltData.near(host));
+                        .prepare(step.member(), peers, step.incarnation(), RestoredData.near(host));
         permission.check();
         hosts.place(host, directory.resolve("member"));
         return new Applied(Map.of());
@@ -259,9 +259,9 @@ public record StepExecutor(
             }
         }
         var order =
-                new StartOrder(
+                new LaunchSpec(
                         binaries.etcd(),
-                        binaries.digest(Binary.ETCD).hex(),
+                        binaries.digest(EtcdBinary.ETCD).hex(),
                         MemberFlags.of(
                                 spec,
                                 host,
@@ -275,7 +275,7 @@ public record StepExecutor(
         } catch (OperatorException refused) {
             // The host checks the digest of what it starts; of a binary that has changed here, more
             // is known than the host can say.
-            binaries.verified(Binary.ETCD);
+            binaries.verified(EtcdBinary.ETCD);
             throw refused;
         }
         return new Applied(Map.of(VERSION, binaries.version().toString()));
@@ -287,7 +287,7 @@ public record StepExecutor(
         return hosts.inspect(host, INSPECTION_MAX).flatMap(HostFacts::identity);
     }
 
-    private StepOutcome latch(LatchMember step, Permission permission)
+    private StepOutcome latch(RecordMemberId step, Permission permission)
             throws IOException, InterruptedException {
         var host = host(step.host());
         var facts = hosts.inspect(host, INSPECTION_MAX);

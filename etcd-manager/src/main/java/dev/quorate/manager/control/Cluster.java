@@ -1,36 +1,37 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.apply.MemberCertificates;
-import dev.quorate.manager.apply.RebuiltData;
-import dev.quorate.manager.etcd.ClientTls;
+import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.etcd.Etcd;
-import dev.quorate.manager.etcd.GrpcEtcd;
+import dev.quorate.manager.etcd.grpc.ClientTls;
+import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.host.Host;
-import dev.quorate.manager.host.LocalHost;
+import dev.quorate.manager.host.local.LocalHost;
 import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.Owner;
-import dev.quorate.manager.observe.SideBySide;
-import dev.quorate.manager.plan.History;
-import dev.quorate.manager.plan.Intent;
-import dev.quorate.manager.plan.PlanStep;
-import dev.quorate.manager.plan.Preview;
-import dev.quorate.manager.plan.RolledBack;
+import dev.quorate.manager.observe.ExpectedOwner;
+import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.plan.PlanPreview;
+import dev.quorate.manager.plan.model.ClusterHistory;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.plan.model.RollbackDetector;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.EtcdVersion;
-import dev.quorate.manager.spec.MemberId;
-import dev.quorate.manager.spec.SpecReader;
-import dev.quorate.manager.spec.SpecWriter;
-import dev.quorate.manager.state.ClusterHome;
+import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.spec.codec.SpecWriter;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord;
-import dev.quorate.manager.state.DurableFile;
-import dev.quorate.manager.state.Holds.Hold;
-import dev.quorate.manager.state.Holds.Holder;
-import dev.quorate.manager.state.Holds.Role;
-import dev.quorate.manager.state.Home;
+import dev.quorate.manager.state.LockManager.HeldLock;
+import dev.quorate.manager.state.LockManager.Holder;
+import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.file.StateDirectory;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -47,33 +48,37 @@ import java.util.TreeSet;
 public final class Cluster implements AutoCloseable {
     private static final int PROBES_MAX = 16;
 
-    private final Home manager;
-    private final ClusterHome home;
+    private final StateDirectory manager;
+    private final FileClusterState state;
     private final ClusterPki pki;
     private final Etcd etcd;
     private final LocalHost hosts;
     private final Clock clock;
-    private final Works works;
+    private final ClusterContext context;
 
     /// What lies outside this process: real members on real machines, or a model of them.
-    public record Outside(Etcd etcd, Host hosts, SideBySide sideBySide, Clock clock) {}
+    public record ClusterPorts(Etcd etcd, Host hosts, FanOut sideBySide, Clock clock) {}
 
     private Cluster(
-            Home manager, ClusterHome home, ClusterPki pki, LocalHost hosts, Outside outside) {
+            StateDirectory manager,
+            FileClusterState home,
+            ClusterPki pki,
+            LocalHost hosts,
+            ClusterPorts outside) {
         this.manager = manager;
-        this.home = home;
+        this.state = home;
         this.pki = pki;
         this.etcd = outside.etcd();
         this.hosts = hosts;
         this.clock = outside.clock();
         var known =
-                new KnownSpec(
+                new SpecCache(
                         home.specFile(),
                         file -> new SpecReader(manager.store()).readOwn(file).orThrow());
-        this.works =
-                new Works(
+        this.context =
+                new ClusterContext(
                         home,
-                        new Works.Subject() {
+                        new ClusterContext.Subject() {
                             @Override
                             public ClusterSpec spec() throws IOException {
                                 return known.read();
@@ -98,21 +103,19 @@ public final class Cluster implements AutoCloseable {
     public record Request(Intent intent, String what, String person, Duration timeout) {}
 
     /// Opens a known cluster. Nothing is asked of it yet.
-    public static Cluster open(Home manager, ClusterHome home, InstantSource clock)
+    public static Cluster open(StateDirectory manager, FileClusterState home, InstantSource clock)
             throws IOException {
         var pki = ClusterPki.open(home.pki());
         var hosts = new LocalHost(manager.root(), clock);
         var outside =
-                new Outside(
-                        new GrpcEtcd(tls(pki)),
-                        hosts,
-                        SideBySide.threads(PROBES_MAX),
-                        Clock.of(clock));
+                new ClusterPorts(
+                        new GrpcEtcd(tls(pki)), hosts, FanOut.threads(PROBES_MAX), Clock.of(clock));
         return new Cluster(manager, home, pki, hosts, outside);
     }
 
     /// Opens a known cluster whose members are not on this machine.
-    public static Cluster open(Home manager, ClusterHome home, Outside outside) throws IOException {
+    public static Cluster open(StateDirectory manager, FileClusterState home, ClusterPorts outside)
+            throws IOException {
         return new Cluster(
                 manager,
                 home,
@@ -129,15 +132,15 @@ public final class Cluster implements AutoCloseable {
 
     /// Who watches over it and all others of this home now.
     public Optional<Holder> daemon() throws IOException {
-        return manager.watch().holder(Role.WATCH);
+        return manager.watch().holder(Role.LEADER);
     }
 
     public String name() {
-        return home.name();
+        return state.name();
     }
 
-    public ClusterHome home() {
-        return home;
+    public FileClusterState state() {
+        return state;
     }
 
     public ClusterPki pki() {
@@ -153,21 +156,21 @@ public final class Cluster implements AutoCloseable {
     }
 
     public ClusterRecord record() throws IOException {
-        return works.record();
+        return context.record();
     }
 
     public ClusterSpec spec() throws IOException {
-        return works.spec();
+        return context.spec();
     }
 
     /// The etcd that members were last started with; empty when no journal tells.
     public Optional<EtcdVersion> startedEtcd() throws IOException {
-        return JournalFold.of(home.journal().operations()).started();
+        return JournalSummary.of(state.journal().operations()).started();
     }
 
     /// Whether anything was ever done to its hosts.
     public boolean begun() throws IOException {
-        return home.journal().operations().stream()
+        return state.journal().operations().stream()
                 .flatMap(operation -> operation.entries().stream())
                 .anyMatch(entry -> entry.step().isPresent());
     }
@@ -175,11 +178,11 @@ public final class Cluster implements AutoCloseable {
     /// Replaces the specification; the next operation converges on it.
     public void write(ClusterSpec spec) throws IOException {
         DurableFile.replace(
-                home.specFile(), SpecWriter.yaml(spec).getBytes(StandardCharsets.UTF_8));
+                state.specFile(), SpecWriter.yaml(spec).getBytes(StandardCharsets.UTF_8));
     }
 
-    public Owner owner() throws IOException {
-        return works.owner();
+    public ExpectedOwner owner() throws IOException {
+        return context.owner();
     }
 
     /// Looks at every host and member, and calls damaged what was rolled back.
@@ -191,42 +194,44 @@ public final class Cluster implements AutoCloseable {
     public ClusterView observe(ClusterSpec spec, Duration deadline)
             throws IOException, InterruptedException {
         // Read afterwards, it tells what members did during the look: they would seem set back.
-        var seen = home.appliedIndexes();
-        return RolledBack.marked(
-                works.observer(spec).observe(spec, owner(), deadline), seen, Memory.ailments(home));
+        var seen = state.appliedIndexes();
+        return RollbackDetector.marked(
+                context.observer(spec).observe(spec, owner(), deadline),
+                seen,
+                ConditionTracker.ailments(state));
     }
 
     /// What operations on this cluster are made with.
-    public Works works() {
-        return works;
+    public ClusterContext context() {
+        return context;
     }
 
     /// What would be done if this were asked now.
-    public Preview preview(Intent intent, ClusterSpec wanted)
+    public PlanPreview preview(Intent intent, ClusterSpec wanted)
             throws IOException, InterruptedException {
         var now = clock.instant();
-        var seen = home.appliedIndexes();
-        var view = works.observer(wanted).observe(wanted, owner(), Patience.USUAL);
-        return Preview.of(wanted, view, history(intent, seen, now), now);
+        var seen = state.appliedIndexes();
+        var view = context.observer(wanted).observe(wanted, owner(), ProbeTimeout.USUAL);
+        return PlanPreview.of(wanted, view, history(intent, seen, now), now);
     }
 
     /// The history that a decision on this cluster would be based on now.
     ///
     /// @param seen the highest applied index of each member, from before the look
-    public History history(Intent intent, Map<MemberId, Long> seen) throws IOException {
+    public ClusterHistory history(Intent intent, Map<MemberId, Long> seen) throws IOException {
         return history(intent, seen, clock.instant());
     }
 
-    private History history(Intent intent, Map<MemberId, Long> seen, Instant now)
+    private ClusterHistory history(Intent intent, Map<MemberId, Long> seen, Instant now)
             throws IOException {
-        return works.historyOf(works.past(seen), "preview", intent, now, now, List.of());
+        return context.historyOf(context.past(seen), "preview", intent, now, now, List.of());
     }
 
     /// What a member is or was called: its id, and the names under which the journal knows it.
     public Set<String> names(MemberId id) throws IOException {
         var names = new TreeSet<String>();
         names.add(id.toString());
-        for (var operation : home.journal().operations()) {
+        for (var operation : state.journal().operations()) {
             for (var entry : operation.entries()) {
                 entry.step().ifPresent(step -> nameOf(step, id).ifPresent(names::add));
             }
@@ -236,21 +241,21 @@ public final class Cluster implements AutoCloseable {
 
     private static Optional<String> nameOf(PlanStep step, MemberId id) {
         return switch (step) {
-            case PlanStep.LatchMember latch when latch.id().equals(id) ->
+            case PlanStep.RecordMemberId latch when latch.id().equals(id) ->
                     Optional.of(latch.member());
             case PlanStep.RemoveMember remove when remove.id().equals(id) ->
                     Optional.of(remove.member());
             case PlanStep.PromoteLearner promote when promote.id().equals(id) ->
                     Optional.of(promote.member());
-            case PlanStep.PermitMember _,
-                    PlanStep.PermitRestored _,
-                    PlanStep.PlaceData _,
+            case PlanStep.PrepareHost _,
+                    PlanStep.PrepareHostForRestore _,
+                    PlanStep.InstallRestoredData _,
                     PlanStep.StartMember _,
                     PlanStep.StopMember _,
                     PlanStep.AddLearner _,
                     PlanStep.MoveLeader _,
-                    PlanStep.SetAside _,
-                    PlanStep.LatchMember _,
+                    PlanStep.QuarantineData _,
+                    PlanStep.RecordMemberId _,
                     PlanStep.RemoveMember _,
                     PlanStep.PromoteLearner _ ->
                     Optional.empty();
@@ -259,19 +264,20 @@ public final class Cluster implements AutoCloseable {
 
     /// Takes the cluster for a command: nobody else changes it until the hold is closed. The daemon
     /// gives way at its next step boundary.
-    public Hold hold(Role role, String what, String person) throws IOException {
-        return hold(role, what, person, Duration.ZERO);
+    public HeldLock lock(Role role, String what, String person) throws IOException {
+        return lock(role, what, person, Duration.ZERO);
     }
 
     /// @param patience with another person's operation
-    public Hold hold(Role role, String what, String person, Duration patience) throws IOException {
+    public HeldLock lock(Role role, String what, String person, Duration patience)
+            throws IOException {
         try {
-            return home.holds().claim(role, what, person, patience);
+            return state.locks().claim(role, what, person, patience);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new OperatorException(
                     Failure.INTERRUPTED,
-                    "INTERRUPTED",
+                    ErrorCode.INTERRUPTED,
                     "interrupted while waiting for cluster %s".formatted(name()),
                     "Nothing was changed.",
                     "run the same command again",
@@ -286,12 +292,12 @@ public final class Cluster implements AutoCloseable {
     /// @param rebuilt the data of a restore, for that intent alone
     public OperationReport run(
             Request request,
-            Hold hold,
+            HeldLock hold,
             EtcdBinaries binaries,
-            Optional<RebuiltData> rebuilt,
+            Optional<RestoredData> rebuilt,
             OperationListener listener)
             throws IOException, InterruptedException {
-        return works.run(request, hold, binaries, rebuilt, listener);
+        return context.run(request, hold, binaries, rebuilt, listener);
     }
 
     @Override

@@ -1,6 +1,6 @@
 package dev.quorate.manager.control;
 
-import dev.quorate.manager.plan.Decision.Proceed;
+import dev.quorate.manager.plan.model.Decision.Proceed;
 
 import java.time.Duration;
 

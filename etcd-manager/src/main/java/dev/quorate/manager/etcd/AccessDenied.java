@@ -1,5 +1,6 @@
 package dev.quorate.manager.etcd;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
@@ -17,7 +18,7 @@ public final class AccessDenied {
     public static OperatorException of(String cluster, String said, String unchanged) {
         return new OperatorException(
                 Failure.REFUSED,
-                "ETCD_DENIED",
+                ErrorCode.ETCD_DENIED,
                 "authentication is on in %s, and it does not let user %s do this: %s"
                         .formatted(cluster, ClusterPki.OWN_CLIENT, said),
                 unchanged,

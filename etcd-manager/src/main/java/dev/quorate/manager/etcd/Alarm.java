@@ -1,6 +1,6 @@
 package dev.quorate.manager.etcd;
 
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.math.BigInteger;
 import java.util.List;
@@ -34,7 +34,7 @@ public record Alarm(MemberId member, String name) {
     }
 
     /// Whether the data of this member may be what it is about.
-    boolean concerns(MemberId other) {
+    public boolean concerns(MemberId other) {
         return member.equals(other) || member.equals(MemberId.NONE);
     }
 }

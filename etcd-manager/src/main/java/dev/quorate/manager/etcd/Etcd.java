@@ -1,6 +1,6 @@
 package dev.quorate.manager.etcd;
 
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -12,7 +12,7 @@ public interface Etcd extends AutoCloseable {
     /// What this member says of itself. Never throws: a member that does not answer is a fact. The
     /// parts (status with alarms, a linearizable read, a serializable read) run side by side, each
     /// with this deadline, so that a frozen member costs one deadline.
-    Probe probe(Endpoint endpoint, Duration deadline) throws InterruptedException;
+    EndpointProbe probe(Endpoint endpoint, Duration deadline) throws InterruptedException;
 
     /// The member list. Linearizable since 3.5; 3.4 answers from its own copy whatever is asked, so
     /// `barrier` first makes a linearizable read on the same member, after which its own copy is at
@@ -33,7 +33,7 @@ public interface Etcd extends AutoCloseable {
     /// @param revision at least 1, so that samples of several members can be compared; 0 for the
     ///   newest where nobody writes, since etcd before 3.4.27 and 3.5.10 gives no hash at the
     ///   revision that it was compacted at
-    HashSample hash(Endpoint endpoint, long revision, Duration deadline)
+    MemberHash hash(Endpoint endpoint, long revision, Duration deadline)
             throws EtcdException, InterruptedException;
 
     /// Streams a snapshot of this member, including etcd's trailing SHA-256, into `sink`. The

@@ -1,6 +1,6 @@
 package dev.quorate.manager.etcd;
 
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.List;
 

@@ -37,7 +37,7 @@ public interface Host {
     /// observer to see. Does nothing when the member runs already.
     ///
     /// @throws dev.quorate.OperatorException when the guard refuses, with its reason
-    void start(HostSpec host, StartOrder order) throws IOException, InterruptedException;
+    void start(HostSpec host, LaunchSpec order) throws IOException, InterruptedException;
 
     /// Ends the member's process and only that: SIGTERM, then after `patience` SIGKILL. Does
     /// nothing when none runs. The process is identified by pid, start time and command line.
@@ -50,7 +50,7 @@ public interface Host {
     /// @param reason free text, shortened to a part of the directory's name
     /// @return the directory that holds data or record now, empty when there was neither
     /// @throws dev.quorate.OperatorException when the member runs
-    Optional<Path> setAside(HostSpec host, String reason) throws IOException;
+    Optional<Path> quarantine(HostSpec host, String reason) throws IOException;
 
     /// Moves a prepared `member` directory into the data directory, which has none; made for data
     /// that a restore tool has written on this host. The source is gone afterwards if it was on the
@@ -67,9 +67,9 @@ public interface Host {
     /// @param arguments etcd's flags, without the data directory, which the host adds
     /// @param identity what the record must say for the start to be allowed; a member id that is
     ///   not given is not compared
-    record StartOrder(
+    record LaunchSpec(
             Path binary, String binarySha256, List<String> arguments, IdentityRecord identity) {
-        public StartOrder {
+        public LaunchSpec {
             arguments = List.copyOf(arguments);
             if (!binary.isAbsolute() || !Objects.toString(binary.getFileName()).equals("etcd")) {
                 throw new IllegalArgumentException(

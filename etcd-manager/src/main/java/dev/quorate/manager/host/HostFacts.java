@@ -1,6 +1,6 @@
 package dev.quorate.manager.host;
 
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.quorate.manager.host;
 
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;
 import java.util.Optional;
@@ -65,7 +65,7 @@ public record IdentityRecord(
                 writtenAt);
     }
 
-    IdentityRecord on(long deviceNumber) {
+    public IdentityRecord on(long deviceNumber) {
         return new IdentityRecord(
                 managerUid,
                 cluster,

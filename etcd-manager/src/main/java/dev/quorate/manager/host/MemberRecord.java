@@ -14,6 +14,6 @@ public sealed interface MemberRecord {
 
     /// Written by a newer program than this one.
     ///
-    /// @param format its format version, above [RecordFormat#VERSION]
+    /// @param format its format version, above [IdentityFormat#VERSION]
     record Newer(int format) implements MemberRecord {}
 }

@@ -1,10 +1,10 @@
 package dev.quorate.manager.observe;
 
 import dev.quorate.manager.etcd.Alarm;
-import dev.quorate.manager.observe.Answer.Answered;
 import dev.quorate.manager.observe.MemberView.State;
 import dev.quorate.manager.observe.Membership.Member;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;
 import java.util.ArrayList;
@@ -62,8 +62,8 @@ public record ClusterView(
 
     private static boolean isRecordOf(MemberView seen, HostView at) {
         return at.identity()
-                .filter(Identity::ours)
-                .flatMap(Identity::id)
+                .filter(DataOwner::ours)
+                .flatMap(DataOwner::id)
                 .filter(seen.member().id()::equals)
                 .isPresent();
     }

@@ -1,7 +1,7 @@
 package dev.quorate.manager.observe;
 
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;
 import java.util.List;
@@ -20,21 +20,21 @@ import java.util.OptionalLong;
 public record HostView(
         HostSpec host,
         boolean reachable,
-        Optional<Identity> identity,
+        Optional<DataOwner> identity,
         Optional<Instant> runningSince,
         Data data,
         Optional<Trouble> trouble,
-        Answer answer,
+        ProbeResult answer,
         Signs signs) {
     /// A host that shows nothing else.
     public HostView(
             HostSpec host,
             boolean reachable,
-            Optional<Identity> identity,
+            Optional<DataOwner> identity,
             Optional<Instant> runningSince,
             Data data,
             Optional<Trouble> trouble,
-            Answer answer) {
+            ProbeResult answer) {
         this(host, reachable, identity, runningSince, data, trouble, answer, Signs.NONE);
     }
 
@@ -47,7 +47,7 @@ public record HostView(
                 Optional.empty(),
                 Data.NONE,
                 Optional.empty(),
-                new Answer.Silent("nothing runs"));
+                new ProbeResult.NoResponse("nothing runs"));
     }
 
     /// What tells a loss from what only looks like one, and a member from what it should be.
@@ -101,7 +101,7 @@ public record HostView(
     }
 
     /// The same host, where this is what its client endpoint said.
-    public HostView answering(Answer said) {
+    public HostView answering(ProbeResult said) {
         return new HostView(host, reachable, identity, runningSince, data, trouble, said, signs);
     }
 
@@ -178,11 +178,13 @@ public record HostView(
     }
 
     /// Who answers in the member's place.
-    public Optional<Answer.Stranger> stranger() {
-        return answer instanceof Answer.Stranger other ? Optional.of(other) : Optional.empty();
+    public Optional<ProbeResult.ForeignCluster> stranger() {
+        return answer instanceof ProbeResult.ForeignCluster other
+                ? Optional.of(other)
+                : Optional.empty();
     }
 
-    public Optional<Answer.Answered> answered() {
-        return answer instanceof Answer.Answered said ? Optional.of(said) : Optional.empty();
+    public Optional<ProbeResult.Answered> answered() {
+        return answer instanceof ProbeResult.Answered said ? Optional.of(said) : Optional.empty();
     }
 }

@@ -1,8 +1,8 @@
 package dev.quorate.manager.observe;
 
-import dev.quorate.manager.observe.Answer.Answered;
 import dev.quorate.manager.observe.HostView.Data;
 import dev.quorate.manager.observe.Membership.Member;
+import dev.quorate.manager.observe.ProbeResult.Answered;
 
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -86,12 +86,14 @@ public record MemberView(Member member, Optional<HostView> host, State state) {
 
     /// Data without a record, or another owner's: nothing follows for this member.
     private static boolean carriesUnexplainedData(HostView at) {
-        return at.identity().map(Identity::ofOthers).orElse(at.data() != Data.NONE || at.running());
+        return at.identity()
+                .map(DataOwner::ofOthers)
+                .orElse(at.data() != Data.NONE || at.running());
     }
 
     private static boolean carries(HostView at, Member member) {
         return at.identity()
-                .filter(Identity::ours)
+                .filter(DataOwner::ours)
                 .map(identity ->
                         identity.id().isPresent()
                                 ? identity.id().get().equals(member.id())
@@ -103,7 +105,7 @@ public record MemberView(Member member, Optional<HostView> host, State state) {
     /// been started a moment ago, or run on a directory of its own.
     private static State withoutRecord(HostView at, Member member) {
         if (!member.name().isEmpty()) {
-            return at.identity().flatMap(Identity::id).isPresent() ? State.UNKNOWN : State.LOST;
+            return at.identity().flatMap(DataOwner::id).isPresent() ? State.UNKNOWN : State.LOST;
         }
         return at.runsWithoutData() && at.answered().isEmpty()
                 ? State.UNRESPONSIVE

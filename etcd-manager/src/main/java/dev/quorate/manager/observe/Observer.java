@@ -1,29 +1,29 @@
 package dev.quorate.manager.observe;
 
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.MemberList.EtcdMember;
-import dev.quorate.manager.etcd.Probe;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.HostFacts.MemberProcess;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.host.MemberRecord;
-import dev.quorate.manager.observe.Answer.Answered;
-import dev.quorate.manager.observe.Answer.Silent;
-import dev.quorate.manager.observe.Answer.Stranger;
-import dev.quorate.manager.observe.Contradictions.Look;
+import dev.quorate.manager.observe.DataOwner.Stage;
 import dev.quorate.manager.observe.HostView.Data;
 import dev.quorate.manager.observe.HostView.Signs;
 import dev.quorate.manager.observe.HostView.Trouble;
-import dev.quorate.manager.observe.Identity.Stage;
+import dev.quorate.manager.observe.IdentityConflicts.Look;
 import dev.quorate.manager.observe.Membership.Member;
+import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.observe.ProbeResult.ForeignCluster;
+import dev.quorate.manager.observe.ProbeResult.NoResponse;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.MemberId;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,7 +59,7 @@ public final class Observer {
     private final Etcd etcd;
     private final Host hosts;
     private final InstantSource clock;
-    private final SideBySide sideBySide;
+    private final FanOut sideBySide;
     private final ExpectedFlags expected;
 
     /// What was found of the same command line before is found of it again.
@@ -73,11 +73,7 @@ public final class Observer {
 
     /// @param expected what members should be told
     public Observer(
-            Etcd etcd,
-            Host hosts,
-            InstantSource clock,
-            SideBySide sideBySide,
-            ExpectedFlags expected) {
+            Etcd etcd, Host hosts, InstantSource clock, FanOut sideBySide, ExpectedFlags expected) {
         this.etcd = etcd;
         this.hosts = hosts;
         this.clock = clock;
@@ -87,7 +83,7 @@ public final class Observer {
 
     /// @param deadline for each call to a member; the whole observation takes at most three of them
     ///   while the members agree on who leads, and what a host's disk takes to tell
-    public ClusterView observe(ClusterSpec spec, Owner owner, Duration deadline)
+    public ClusterView observe(ClusterSpec spec, ExpectedOwner owner, Duration deadline)
             throws InterruptedException {
         var seen = sideBySide.ask(spec.hosts(), host -> look(host, owner, deadline));
         if (Thread.interrupted()) {
@@ -97,7 +93,7 @@ public final class Observer {
         var looks = seen.stream().map(look -> look.with(toldApart(look.at(), allRead))).toList();
         var membership = membership(looks.stream().map(Look::at).toList(), deadline);
         return new ClusterView(
-                clock.instant(), membership, new Contradictions(looks, membership).resolved());
+                clock.instant(), membership, new IdentityConflicts(looks, membership).resolved());
     }
 
     /// On a host without a record of ours, as on a spare one, the records of the others tell whose
@@ -111,25 +107,28 @@ public final class Observer {
         }
         var cluster = at.answered().get().clusterId();
         if (ours.isPresent()) {
-            return ours.get() == cluster ? at : at.answering(new Stranger(cluster, ours.get()));
+            return ours.get() == cluster
+                    ? at
+                    : at.answering(new ForeignCluster(cluster, ours.get()));
         }
-        return allRead || at.identity().filter(Identity::ours).isPresent()
+        return allRead || at.identity().filter(DataOwner::ours).isPresent()
                 ? at
                 : at.answering(
-                        new Silent(
+                        new NoResponse(
                                 "nobody can tell whose etcd answers while a host is out of reach"));
     }
 
-    private Look look(HostSpec host, Owner owner, Duration deadline) {
+    private Look look(HostSpec host, ExpectedOwner owner, Duration deadline) {
         try {
             return inspect(host, owner, deadline);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-            return new Look(notSeen(host, Data.NONE, Optional.empty(), new Silent("interrupted")));
+            return new Look(
+                    notSeen(host, Data.NONE, Optional.empty(), new NoResponse("interrupted")));
         }
     }
 
-    private Look inspect(HostSpec host, Owner owner, Duration deadline)
+    private Look inspect(HostSpec host, ExpectedOwner owner, Duration deadline)
             throws InterruptedException {
         try {
             var facts = hosts.inspect(host, INSPECTION_MAX);
@@ -160,7 +159,7 @@ public final class Observer {
         }
     }
 
-    private Optional<MemberId> writerUnlikeRecord(Owner owner, HostFacts facts) {
+    private Optional<MemberId> writerUnlikeRecord(ExpectedOwner owner, HostFacts facts) {
         var record = facts.identity().filter(who -> who.clusterUid().equals(owner.clusterUid()));
         var cluster = record.flatMap(IdentityRecord::clusterId).or(() -> clusterId);
         return record.flatMap(IdentityRecord::memberId)
@@ -171,7 +170,8 @@ public final class Observer {
                                 .filter(writer -> !writer.equals(id)));
     }
 
-    private static HostView notSeen(HostSpec host, Data data, Optional<String> why, Answer answer) {
+    private static HostView notSeen(
+            HostSpec host, Data data, Optional<String> why, ProbeResult answer) {
         return new HostView(
                 host,
                 false,
@@ -193,28 +193,28 @@ public final class Observer {
 
     /// A member may serve all the same: a slow disk, or files that are not for us to read, are no
     /// reason to miss it.
-    private Answer askUnseen(HostSpec host, Duration deadline) throws InterruptedException {
+    private ProbeResult askUnseen(HostSpec host, Duration deadline) throws InterruptedException {
         var expected = clusterId;
         return expected.isPresent()
                 ? ask(host, expected, deadline)
-                : new Silent(
+                : new NoResponse(
                         "its host cannot be looked at, so nobody can tell whose member is there");
     }
 
-    private Answer ask(HostSpec host, Optional<Long> expected, Duration deadline)
+    private ProbeResult ask(HostSpec host, Optional<Long> expected, Duration deadline)
             throws InterruptedException {
         var probe = etcd.probe(endpoint(host), deadline);
         if (probe.status().isEmpty()) {
-            return new Silent(probe.problem());
+            return new NoResponse(probe.problem());
         }
         var status = probe.status().get();
         if (expected.isPresent() && expected.get() != status.clusterId()) {
-            return new Stranger(status.clusterId(), expected.get());
+            return new ForeignCluster(status.clusterId(), expected.get());
         }
         return answered(probe, status);
     }
 
-    private static Answered answered(Probe probe, Probe.Status status) {
+    private static Answered answered(EndpointProbe probe, EndpointProbe.Status status) {
         return new Answered(
                 status.member(),
                 status.clusterId(),
@@ -234,7 +234,7 @@ public final class Observer {
                 status.errors());
     }
 
-    private HostView view(HostSpec host, Owner owner, HostFacts facts, Answer answer) {
+    private HostView view(HostSpec host, ExpectedOwner owner, HostFacts facts, ProbeResult answer) {
         var identity = identity(owner, facts.record());
         return new HostView(
                 host,
@@ -247,7 +247,7 @@ public final class Observer {
                 new Signs(
                         facts.logEnd(),
                         facts.otherVolume(),
-                        identity.filter(Identity::ours)
+                        identity.filter(DataOwner::ours)
                                 .map(who -> drift(host, who, facts))
                                 .orElse(List.of()),
                         facts.failure().cause() == MemberFailure.Cause.DISK_FULL
@@ -257,7 +257,7 @@ public final class Observer {
                         facts.readOnly()));
     }
 
-    private List<String> drift(HostSpec host, Identity identity, HostFacts facts) {
+    private List<String> drift(HostSpec host, DataOwner identity, HostFacts facts) {
         if (!(facts.process() instanceof MemberProcess.Running running)) {
             return List.of();
         }
@@ -328,24 +328,24 @@ public final class Observer {
         };
     }
 
-    private static Optional<Identity> identity(Owner owner, MemberRecord record) {
+    private static Optional<DataOwner> identity(ExpectedOwner owner, MemberRecord record) {
         return switch (record) {
             case MemberRecord.Absent _ -> Optional.empty();
             case MemberRecord.Present(var found) -> Optional.of(identity(owner, found));
             case MemberRecord.Damaged(var problem) ->
-                    Optional.of(Identity.foreign("a record that cannot be read: " + problem));
+                    Optional.of(DataOwner.foreign("a record that cannot be read: " + problem));
             case MemberRecord.Newer(var format) ->
                     Optional.of(
-                            Identity.foreign(
+                            DataOwner.foreign(
                                     "a record of a newer Quorate (format %d)".formatted(format)));
         };
     }
 
-    private static Identity identity(Owner owner, IdentityRecord found) {
+    private static DataOwner identity(ExpectedOwner owner, IdentityRecord found) {
         var ours =
                 found.managerUid().equals(owner.managerUid())
                         && found.clusterUid().equals(owner.clusterUid());
-        return new Identity(
+        return new DataOwner(
                 ours,
                 "member "
                         + found.member()
@@ -425,7 +425,7 @@ public final class Observer {
     private static String told(HostView at, MemberList list) {
         return "%s says that the members are %s"
                 .formatted(
-                        at.identity().map(Identity::member).orElse(at.host().name()),
+                        at.identity().map(DataOwner::member).orElse(at.host().name()),
                         list.members().stream()
                                 .map(member -> member(member).label())
                                 .collect(Collectors.joining(", ")));

@@ -1,19 +1,23 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.plan.Decision.Converged;
-import dev.quorate.manager.plan.Intent.Converge;
-import dev.quorate.manager.plan.Intent.Create;
-import dev.quorate.manager.plan.Intent.Destroy;
-import dev.quorate.manager.plan.Intent.Heal;
-import dev.quorate.manager.plan.Intent.MoveLeader;
-import dev.quorate.manager.plan.Intent.Promote;
-import dev.quorate.manager.plan.Intent.Remove;
-import dev.quorate.manager.plan.Intent.Replace;
-import dev.quorate.manager.plan.Intent.Restart;
-import dev.quorate.manager.plan.Intent.Restore;
-import dev.quorate.manager.plan.Intent.Start;
-import dev.quorate.manager.plan.Intent.Stop;
+import dev.quorate.manager.plan.model.ClusterHistory;
+import dev.quorate.manager.plan.model.Decision;
+import dev.quorate.manager.plan.model.Decision.Converged;
+import dev.quorate.manager.plan.model.Intent.Create;
+import dev.quorate.manager.plan.model.Intent.Destroy;
+import dev.quorate.manager.plan.model.Intent.MoveLeader;
+import dev.quorate.manager.plan.model.Intent.Promote;
+import dev.quorate.manager.plan.model.Intent.Reconcile;
+import dev.quorate.manager.plan.model.Intent.Remove;
+import dev.quorate.manager.plan.model.Intent.Repair;
+import dev.quorate.manager.plan.model.Intent.Replace;
+import dev.quorate.manager.plan.model.Intent.Restart;
+import dev.quorate.manager.plan.model.Intent.Restore;
+import dev.quorate.manager.plan.model.Intent.Start;
+import dev.quorate.manager.plan.model.Intent.Stop;
+import dev.quorate.manager.plan.model.PlanResult;
+import dev.quorate.manager.plan.model.RollbackDetector;
 import dev.quorate.manager.spec.ClusterSpec;
 
 import java.time.Instant;
@@ -27,47 +31,54 @@ public final class Planner {
     /// @param view what it is
     /// @param history what was asked, and what observation cannot tell
     /// @param now the time of the decision, for deadlines
-    public Decision decide(ClusterSpec spec, ClusterView view, History history, Instant now) {
+    public Decision decide(
+            ClusterSpec spec, ClusterView view, ClusterHistory history, Instant now) {
         return advise(spec, view, history, now).next();
     }
 
     /// The same, and what else there is to say.
-    public Counsel advise(ClusterSpec spec, ClusterView view, History history, Instant now) {
+    public PlanResult advise(
+            ClusterSpec spec, ClusterView view, ClusterHistory history, Instant now) {
         if (history.open().isEmpty()) {
-            return Counsel.only(new Converged("nothing is asked of it"));
+            return PlanResult.only(new Converged("nothing is asked of it"));
         }
-        var seen = RolledBack.marked(view, history.appliedIndexes(), history.vigil().ailments());
+        var seen =
+                RollbackDetector.marked(view, history.appliedIndexes(), history.vigil().ailments());
         var operation = history.open().get();
         // Unasked, nobody acts on a number that was only written into a file.
         var wanted =
-                operation.intent() instanceof Heal
+                operation.intent() instanceof Repair
                         ? history.vigil().applied().map(spec::withMembers).orElse(spec)
                         : spec;
-        var situation = new Situation(wanted, seen, history, operation, now);
-        return new Split(situation)
+        var situation = new PlanContext(wanted, seen, history, operation, now);
+        return new SplitBrainCheck(situation)
                 .refusal()
-                .map(Counsel::only)
+                .map(PlanResult::only)
                 .orElseGet(() -> advise(situation, spec));
     }
 
-    private static Counsel advise(Situation situation, ClusterSpec spec) {
+    private static PlanResult advise(PlanContext situation, ClusterSpec spec) {
         return switch (situation.operation().intent()) {
-            case Heal _ -> new Healing(situation, spec.members()).decide();
+            case Repair _ -> new RemediationPlanner(situation, spec.members()).decide();
             case Create create ->
-                    Counsel.only(
-                            Founding.create(situation, create.incarnation(), create.placements()));
+                    PlanResult.only(
+                            BootstrapPlanner.create(
+                                    situation, create.incarnation(), create.placements()));
             case Restore restore ->
-                    Counsel.only(
-                            Founding.restore(
+                    PlanResult.only(
+                            BootstrapPlanner.restore(
                                     situation, restore.incarnation(), restore.placements()));
-            case Destroy _ -> Counsel.only(new Ending(situation).decide());
-            case Converge _, Replace _, Remove _, Promote _, MoveLeader _ ->
-                    Counsel.only(new Upkeep(situation).decide());
-            case Start start -> Counsel.only(new Power(situation).start(start.hosts()));
+            case Destroy _ -> PlanResult.only(new TeardownPlanner(situation).decide());
+            case Reconcile _, Replace _, Remove _, Promote _, MoveLeader _ ->
+                    PlanResult.only(new ReconcilePlanner(situation).decide());
+            case Start start -> PlanResult.only(new ProcessPlanner(situation).start(start.hosts()));
             case Stop stop ->
-                    Counsel.only(new Power(situation).stop(stop.hosts(), stop.accepted()));
+                    PlanResult.only(
+                            new ProcessPlanner(situation).stop(stop.hosts(), stop.accepted()));
             case Restart restart ->
-                    Counsel.only(new Power(situation).restart(restart.hosts(), restart.accepted()));
+                    PlanResult.only(
+                            new ProcessPlanner(situation)
+                                    .restart(restart.hosts(), restart.accepted()));
         };
     }
 }

@@ -16,11 +16,11 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
 
 /// Files and directories that are whole or not there, also after a power cut.
-final class DurableFiles {
+public final class DurableFiles {
     private DurableFiles() {}
 
     /// Creates a directory and its parents for this user alone; leaves existing ones as they are.
-    static Path privateDirectory(Path directory) throws IOException {
+    public static Path privateDirectory(Path directory) throws IOException {
         return Files.createDirectories(
                 directory,
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
@@ -41,7 +41,7 @@ final class DurableFiles {
     }
 
     /// Renames a directory whose content is on disk already.
-    static void publish(Path from, Path to) throws IOException {
+    public static void publish(Path from, Path to) throws IOException {
         sync(from);
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
         sync(parent(to));
@@ -52,14 +52,14 @@ final class DurableFiles {
     }
 
     /// Makes a file or a directory's entries survive a power cut.
-    static void sync(Path path) throws IOException {
+    public static void sync(Path path) throws IOException {
         try (var channel = FileChannel.open(path, StandardOpenOption.READ)) {
             channel.force(true);
         }
     }
 
     /// Deletes a tree without following links.
-    static void deleteTree(Path tree) throws IOException {
+    public static void deleteTree(Path tree) throws IOException {
         try {
             Files.walkFileTree(tree, new Deletion());
         } catch (NoSuchFileException e) {

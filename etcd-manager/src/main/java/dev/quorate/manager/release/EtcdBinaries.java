@@ -1,8 +1,9 @@
 package dev.quorate.manager.release;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.spec.EtcdVersion;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -22,42 +23,42 @@ import java.util.Optional;
 public record EtcdBinaries(
         EtcdVersion version,
         Path directory,
-        Origin origin,
+        ReleaseOrigin origin,
         String detail,
-        Map<Binary, Sha256> digests) {
+        Map<EtcdBinary, Sha256> digests) {
     public EtcdBinaries {
         digests = Collections.unmodifiableMap(new EnumMap<>(digests));
-        if (!digests.keySet().containsAll(Binary.of(version))) {
+        if (!digests.keySet().containsAll(EtcdBinary.of(version))) {
             throw new IllegalArgumentException(
                     "etcd %s needs digests of %s, not only of %s"
-                            .formatted(version, Binary.of(version), digests.keySet()));
+                            .formatted(version, EtcdBinary.of(version), digests.keySet()));
         }
     }
 
     public Path etcd() {
-        return directory.resolve(Binary.ETCD.fileName());
+        return directory.resolve(EtcdBinary.ETCD.fileName());
     }
 
     public Path etcdctl() {
-        return directory.resolve(Binary.ETCDCTL.fileName());
+        return directory.resolve(EtcdBinary.ETCDCTL.fileName());
     }
 
     /// Empty before 3.5.
     public Optional<Path> etcdutl() {
         return version.restoresWithEtcdutl()
-                ? Optional.of(directory.resolve(Binary.ETCDUTL.fileName()))
+                ? Optional.of(directory.resolve(EtcdBinary.ETCDUTL.fileName()))
                 : Optional.empty();
     }
 
     /// The program that restores snapshots: etcdutl, or etcdctl before 3.5.
-    public Binary restoreTool() {
-        return version.restoresWithEtcdutl() ? Binary.ETCDUTL : Binary.ETCDCTL;
+    public EtcdBinary restoreTool() {
+        return version.restoresWithEtcdutl() ? EtcdBinary.ETCDUTL : EtcdBinary.ETCDCTL;
     }
 
     /// The pinned digest of a binary.
     ///
     /// @throws IllegalArgumentException when this version does not have it
-    public Sha256 digest(Binary binary) {
+    public Sha256 digest(EtcdBinary binary) {
         var pinned = digests.get(binary);
         if (pinned == null) {
             throw new IllegalArgumentException("etcd " + version + " has no " + binary.fileName());
@@ -69,7 +70,7 @@ public record EtcdBinaries(
     /// start.
     ///
     /// @throws OperatorException when it is gone or has changed
-    public Path verified(Binary binary) throws IOException {
+    public Path verified(EtcdBinary binary) throws IOException {
         var file = directory.resolve(binary.fileName());
         var pinned = digest(binary);
         Sha256 found;
@@ -78,7 +79,7 @@ public record EtcdBinaries(
         } catch (NoSuchFileException e) {
             throw new OperatorException(
                     Failure.NOT_FOUND,
-                    "ETCD_BINARY_GONE",
+                    ErrorCode.ETCD_BINARY_MISSING,
                     "%s of etcd %s is no longer there".formatted(file, version),
                     "Nothing was started.",
                     remedy(),
@@ -87,7 +88,7 @@ public record EtcdBinaries(
         if (!found.equals(pinned)) {
             throw new OperatorException(
                     Failure.MISMATCH,
-                    "ETCD_BINARY_CHANGED",
+                    ErrorCode.ETCD_BINARY_CHANGED,
                     "%s of etcd %s has changed: its SHA-256 was %s when first used and is %s now"
                             .formatted(file, version, pinned, found),
                     "It was not started.",

@@ -1,6 +1,6 @@
 package dev.quorate.manager.release;
 
-import dev.quorate.manager.spec.EtcdVersion;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.nio.file.Path;
 
@@ -9,7 +9,7 @@ import java.nio.file.Path;
 /// @param digest of etcd, as it is now
 public record InstalledRelease(
         EtcdVersion version,
-        Origin origin,
+        ReleaseOrigin origin,
         String detail,
         Path directory,
         Sha256 digest,

@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /// Records of this package as JSON files. Fields that a newer program added are passed over.
-final class Json {
+public final class Json {
     private static final JsonMapper MAPPER =
             JsonMapper.builder()
                     .enable(SerializationFeature.INDENT_OUTPUT)
@@ -29,7 +29,7 @@ final class Json {
     /// Empty when there is no such file.
     ///
     /// @throws IOException when it cannot be read or is damaged
-    static <T> Optional<T> read(Path file, Class<T> type) throws IOException {
+    public static <T> Optional<T> read(Path file, Class<T> type) throws IOException {
         try {
             return Optional.of(MAPPER.readValue(Files.readAllBytes(file), type));
         } catch (NoSuchFileException e) {
@@ -39,21 +39,21 @@ final class Json {
         }
     }
 
-    static void write(Path file, Object value) throws IOException {
+    public static void write(Path file, Object value) throws IOException {
         DurableFiles.replace(file, MAPPER.writeValueAsBytes(value));
     }
 
-    static Map<String, String> names(Map<Binary, Sha256> digests) {
+    public static Map<String, String> names(Map<EtcdBinary, Sha256> digests) {
         var names = new TreeMap<String, String>();
         digests.forEach((binary, digest) -> names.put(binary.fileName(), digest.hex()));
         return names;
     }
 
     /// @throws IllegalArgumentException when a digest is not one
-    static Map<Binary, Sha256> digests(Map<String, String> names) {
-        var digests = new EnumMap<Binary, Sha256>(Binary.class);
+    public static Map<EtcdBinary, Sha256> digests(Map<String, String> names) {
+        var digests = new EnumMap<EtcdBinary, Sha256>(EtcdBinary.class);
         names.forEach((name, hex) ->
-                Binary.named(name).ifPresent(binary -> digests.put(binary, new Sha256(hex))));
+                EtcdBinary.named(name).ifPresent(binary -> digests.put(binary, new Sha256(hex))));
         return Collections.unmodifiableMap(digests);
     }
 }

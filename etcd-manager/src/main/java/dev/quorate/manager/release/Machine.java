@@ -34,18 +34,18 @@ public record Machine(
         return Platform.of(osName, osArch);
     }
 
-    boolean root() {
+    public boolean root() {
         return userName.equals("root");
     }
 
     /// The value of a variable; one that is empty counts as not set.
-    Optional<String> variable(String name) {
+    public Optional<String> variable(String name) {
         return Optional.ofNullable(environment.get(name)).filter(value -> !value.isBlank());
     }
 
     /// The absolute directories of a colon-separated variable. Relative ones are left out: what
     /// they name would depend on where a command was typed.
-    List<Path> directories(String name) {
+    public List<Path> directories(String name) {
         var directories = new ArrayList<Path>();
         for (var element : variable(name).orElse("").split(":", -1)) {
             try {
@@ -61,7 +61,7 @@ public record Machine(
     }
 
     /// A program on the `PATH`.
-    Optional<Path> program(String name) {
+    public Optional<Path> program(String name) {
         return directories("PATH").stream()
                 .map(directory -> directory.resolve(name))
                 .filter(file -> Files.isRegularFile(file) && Files.isExecutable(file))
@@ -71,7 +71,7 @@ public record Machine(
     /// The environment for programs run from here: etcd and its tools take every `ETCD…` variable
     /// for one of their flags, so those are left out. All but one: without it an etcd 3.4 does not
     /// even tell its version on arm64 (etcdmain/etcd.go, `checkSupportArch`).
-    Map<String, String> scrubbedEnvironment() {
+    public Map<String, String> scrubbedEnvironment() {
         var scrubbed = new TreeMap<>(environment);
         scrubbed.keySet()
                 .removeIf(name -> name.startsWith("ETCD") && !name.equals("ETCD_UNSUPPORTED_ARCH"));

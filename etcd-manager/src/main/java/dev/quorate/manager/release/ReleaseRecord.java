@@ -1,6 +1,6 @@
 package dev.quorate.manager.release;
 
-import dev.quorate.manager.spec.EtcdVersion;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -10,7 +10,7 @@ import java.util.Optional;
 
 /// `release.json` beside the binaries in the cache: what they are and where they came from. Its
 /// digests are the pins of a cached release.
-record ReleaseRecord(
+public record ReleaseRecord(
         int format,
         String version,
         String os,
@@ -19,11 +19,11 @@ record ReleaseRecord(
         String sourceDetail,
         String installedAt,
         Map<String, String> sha256) {
-    static final String FILE_NAME = "release.json";
+    public static final String FILE_NAME = "release.json";
 
     private static final int FORMAT = 1;
 
-    static ReleaseRecord of(EtcdBinaries binaries, Platform platform, Instant installedAt) {
+    public static ReleaseRecord of(EtcdBinaries binaries, Platform platform, Instant installedAt) {
         return new ReleaseRecord(
                 FORMAT,
                 binaries.version().toString(),
@@ -37,7 +37,8 @@ record ReleaseRecord(
 
     /// What the record in a directory says; empty when there is none, or none that can be used: the
     /// release then counts as not installed.
-    static Optional<EtcdBinaries> in(Path directory, EtcdVersion version, Platform platform) {
+    public static Optional<EtcdBinaries> in(
+            Path directory, EtcdVersion version, Platform platform) {
         try {
             return Json.read(directory.resolve(FILE_NAME), ReleaseRecord.class)
                     .filter(r -> r.version.equals(version.toString()))
@@ -49,7 +50,7 @@ record ReleaseRecord(
     }
 
     private Optional<EtcdBinaries> binaries(Path directory, EtcdVersion version) {
-        return Origin.labelled(source)
+        return ReleaseOrigin.labelled(source)
                 .map(origin ->
                         new EtcdBinaries(
                                 version, directory, origin, sourceDetail, Json.digests(sha256)));

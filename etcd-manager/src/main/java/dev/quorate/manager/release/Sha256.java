@@ -41,7 +41,7 @@ public record Sha256(String hex) {
     }
 
     /// A stream that digests what is read through it, for [#read(DigestInputStream)].
-    static DigestInputStream digesting(InputStream in) {
+    public static DigestInputStream digesting(InputStream in) {
         try {
             return new DigestInputStream(in, MessageDigest.getInstance("SHA-256"));
         } catch (NoSuchAlgorithmException e) {
@@ -49,7 +49,7 @@ public record Sha256(String hex) {
         }
     }
 
-    static Sha256 read(DigestInputStream in) {
+    public static Sha256 read(DigestInputStream in) {
         return new Sha256(HexFormat.of().formatHex(in.getMessageDigest().digest()));
     }
 

@@ -1,6 +1,6 @@
 package dev.quorate.manager.release;
 
-import dev.quorate.manager.spec.EtcdVersion;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,25 +10,26 @@ import java.util.List;
 import java.util.Optional;
 
 /// Asks binaries for their version by running them.
-final class VersionProbe {
+public final class VersionProbe {
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
     private final Machine machine;
 
-    VersionProbe(Machine machine) {
+    public VersionProbe(Machine machine) {
         this.machine = machine;
     }
 
     /// Why a directory does not hold the binaries of a version; empty when it does.
-    Optional<String> problem(Path directory, EtcdVersion wanted) throws InterruptedException {
-        for (var binary : Binary.of(wanted)) {
+    public Optional<String> problem(Path directory, EtcdVersion wanted)
+            throws InterruptedException {
+        for (var binary : EtcdBinary.of(wanted)) {
             var file = directory.resolve(binary.fileName());
             if (!Files.isRegularFile(file) || !Files.isExecutable(file)) {
                 return Optional.of(
                         "%s has no executable %s".formatted(directory, binary.fileName()));
             }
         }
-        for (var binary : Binary.of(wanted)) {
+        for (var binary : EtcdBinary.of(wanted)) {
             try {
                 var found = version(directory, binary);
                 if (!found.equals(wanted)) {
@@ -38,17 +39,18 @@ final class VersionProbe {
                                             directory.resolve(binary.fileName()), found, wanted));
                 }
             } catch (IOException e) {
-                return Optional.of(Reason.of(e));
+                return Optional.of(IoErrorText.of(e));
             }
         }
         return Optional.empty();
     }
 
     /// @throws IOException when it does not run here or does not tell its version
-    EtcdVersion version(Path directory, Binary binary) throws IOException, InterruptedException {
+    public EtcdVersion version(Path directory, EtcdBinary binary)
+            throws IOException, InterruptedException {
         var file = directory.resolve(binary.fileName());
         var command =
-                new Command(
+                new ExternalCommand(
                         List.of(file.toString(), binary.versionArgument()),
                         directory,
                         machine.scrubbedEnvironment());

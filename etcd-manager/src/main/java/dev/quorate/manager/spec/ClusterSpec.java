@@ -1,5 +1,9 @@
 package dev.quorate.manager.spec;
 
+import dev.quorate.manager.spec.cron.CronSchedule;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.StoreAddress;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +27,7 @@ public record ClusterSpec(
         ReplacementSettings replacement,
         BackupSettings backup,
         ObjectiveSettings objectives,
-        Optional<Timetable> drills) {
+        Optional<CronSchedule> drills) {
     public ClusterSpec {
         hosts = List.copyOf(hosts);
     }
@@ -58,7 +62,7 @@ public record ClusterSpec(
             Optional<StoreAddress> store,
             List<String> recipients,
             List<String> escrow,
-            Optional<Timetable> snapshots,
+            Optional<CronSchedule> snapshots,
             Optional<FlushSettings> archive,
             RetentionSettings retention,
             Optional<VerificationSettings> verification) {
@@ -71,7 +75,7 @@ public record ClusterSpec(
         public BackupSettings(
                 Optional<StoreAddress> store,
                 List<String> recipients,
-                Optional<Timetable> snapshots,
+                Optional<CronSchedule> snapshots,
                 Optional<FlushSettings> archive,
                 RetentionSettings retention,
                 Optional<VerificationSettings> verification) {
@@ -93,7 +97,7 @@ public record ClusterSpec(
     public record RetentionSettings(int keep, Duration window, int daily, int weekly) {}
 
     /// @param sharePercent how much of what is stored is looked at each time: 1 to 100, in turn
-    public record VerificationSettings(Timetable timetable, int sharePercent) {}
+    public record VerificationSettings(CronSchedule timetable, int sharePercent) {}
 
     /// What a person wants to be sure of; missing one is a reason to raise an alarm.
     ///

@@ -23,10 +23,10 @@ public record ClusterRecord(
     /// The states of a cluster's life, in their order.
     public enum State {
         /// Asked for, its members not all latched yet.
-        FOUNDING,
+        BOOTSTRAPPING,
         ACTIVE,
         /// Its members are being stopped and their data set aside.
-        ENDING,
+        DESTROYING,
         DESTROYED
     }
 

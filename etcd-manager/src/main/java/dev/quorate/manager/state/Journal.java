@@ -1,8 +1,8 @@
 package dev.quorate.manager.state;
 
-import dev.quorate.manager.plan.Intent;
-import dev.quorate.manager.plan.PlanStep;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.io.IOException;
 import java.time.DateTimeException;
@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /// The operations of one cluster. An entry is durable before the effect that it announces.
-public record Journal(Pages pages) {
+public record Journal(JournalStorage pages) {
     private static final String KIND = "kind";
     private static final String PERSON = "person";
     private static final DateTimeFormatter STAMP =
@@ -26,7 +26,7 @@ public record Journal(Pages pages) {
                     .withZone(ZoneOffset.UTC);
 
     /// Where entries are kept.
-    public interface Pages {
+    public interface JournalStorage {
         /// All operations, oldest first.
         List<Operation> operations() throws IOException;
 

@@ -1,8 +1,8 @@
 package dev.quorate.manager.state;
 
-import dev.quorate.manager.plan.Intent;
-import dev.quorate.manager.plan.PlanStep;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;
 import java.util.List;

@@ -3,9 +3,9 @@ package dev.quorate.manager.state;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 
-import dev.quorate.manager.plan.Intent;
-import dev.quorate.manager.plan.PlanStep;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.spec.value.MemberId;
 
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonGenerator;

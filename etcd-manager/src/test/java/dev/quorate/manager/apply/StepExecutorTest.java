@@ -3,53 +3,54 @@ package dev.quorate.manager.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.certs.AlternativeName;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.apply.StepOutcome.Applied;
 import dev.quorate.manager.apply.StepOutcome.Failed;
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.EtcdException.Kind;
-import dev.quorate.manager.etcd.HashSample;
+import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.MemberList.EtcdMember;
-import dev.quorate.manager.etcd.Probe;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.IdentityRecord;
-import dev.quorate.manager.host.LocalHost;
 import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.host.MemberRecord;
-import dev.quorate.manager.observe.Answer.Answered;
-import dev.quorate.manager.observe.Answer.Silent;
-import dev.quorate.manager.observe.Answer.Stranger;
+import dev.quorate.manager.host.local.LocalHost;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataOwner;
+import dev.quorate.manager.observe.DataOwner.Stage;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.Data;
-import dev.quorate.manager.observe.Identity;
-import dev.quorate.manager.observe.Identity.Stage;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.Membership.Member;
-import dev.quorate.manager.plan.PlanStep;
-import dev.quorate.manager.plan.PlanStep.LatchMember;
-import dev.quorate.manager.plan.PlanStep.RemoveMember;
-import dev.quorate.manager.plan.PlanStep.SetAside;
-import dev.quorate.manager.plan.PlanStep.StartMember;
-import dev.quorate.manager.plan.PlanStep.StartMode;
-import dev.quorate.manager.plan.PlanStep.StopMember;
-import dev.quorate.manager.release.Binary;
+import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.observe.ProbeResult.ForeignCluster;
+import dev.quorate.manager.observe.ProbeResult.NoResponse;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.plan.model.PlanStep.QuarantineData;
+import dev.quorate.manager.plan.model.PlanStep.RecordMemberId;
+import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
+import dev.quorate.manager.plan.model.PlanStep.StartMember;
+import dev.quorate.manager.plan.model.PlanStep.StartMode;
+import dev.quorate.manager.plan.model.PlanStep.StopMember;
 import dev.quorate.manager.release.EtcdBinaries;
-import dev.quorate.manager.release.Origin;
+import dev.quorate.manager.release.EtcdBinary;
+import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.release.Sha256;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.EtcdVersion;
-import dev.quorate.manager.spec.FreePorts;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.LocalClusterSpec;
-import dev.quorate.manager.spec.MemberId;
-import dev.quorate.manager.state.Holds;
+import dev.quorate.manager.spec.local.FreePorts;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.LockManager;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -73,7 +74,7 @@ import java.util.stream.Stream;
 
 class StepExecutorTest {
     private static final Duration LIFE = Duration.ofDays(1);
-    private static final RecordTemplate OWNER = new RecordTemplate("manager-1", "c", "uid-1");
+    private static final IdentityTemplate OWNER = new IdentityTemplate("manager-1", "c", "uid-1");
 
     private static final long CLUSTER = 0xc1;
     private static final MemberId FIRST = new MemberId(1);
@@ -136,20 +137,20 @@ class StepExecutorTest {
         for (var step :
                 List.<PlanStep>of(
                         new StartMember(host.name(), "c-1", new StartMode.Resume()),
-                        new LatchMember(host.name(), "c-1", FIRST, CLUSTER),
+                        new RecordMemberId(host.name(), "c-1", FIRST, CLUSTER),
                         new StopMember(host.name(), "c-1"),
-                        new SetAside(host.name(), "c-1", "removed"))) {
+                        new QuarantineData(host.name(), "c-1", "removed"))) {
             assertThatThrownBy(() ->
                             executor()
                                     .execute(
                                             step,
                                             view,
                                             () -> {
-                                                throw Holds.overtaken();
+                                                throw LockManager.overtaken();
                                             }))
                     .isInstanceOfSatisfying(
                             OperatorException.class,
-                            problem -> assertThat(problem.code()).isEqualTo(Holds.OVERTAKEN));
+                            problem -> assertThat(problem.code()).isEqualTo(ErrorCode.LOCK_LOST));
         }
         assertThat(data).exists();
         assertThat(hosts().inspect(host).identity()).contains(permit);
@@ -178,7 +179,7 @@ class StepExecutorTest {
         var removals =
                 List.<PlanStep>of(
                         new RemoveMember(SECOND, "c-2"),
-                        new SetAside(spec.hosts().get(1).name(), "c-2", "removed"));
+                        new QuarantineData(spec.hosts().get(1).name(), "c-2", "removed"));
         for (var removal : removals) {
             for (var other : List.of("c-2", "c-1")) {
                 certify();
@@ -204,7 +205,8 @@ class StepExecutorTest {
         var added = new MemberId(3);
         var changer = new MembershipChanger(new Removing(Duration.ZERO));
         var seen = view("c-1");
-        var strangers = seen.hosts().stream().map(at -> at.answering(new Stranger(0xbad, CLUSTER)));
+        var strangers =
+                seen.hosts().stream().map(at -> at.answering(new ForeignCluster(0xbad, CLUSTER)));
 
         assertThat(changer.unawareOf(added, seen)).contains("c-1");
         assertThat(
@@ -225,11 +227,11 @@ class StepExecutorTest {
 
         executor()
                 .execute(
-                        new SetAside(spec.hosts().get(1).name(), "c-2", "removed"),
+                        new QuarantineData(spec.hosts().get(1).name(), "c-2", "removed"),
                         view("c-1"),
                         () -> {
                             if (checks.incrementAndGet() > 1) {
-                                throw Holds.overtaken();
+                                throw LockManager.overtaken();
                             }
                         });
 
@@ -238,7 +240,7 @@ class StepExecutorTest {
 
     /// @param first what the member is called that serves; of the other nothing is left
     private ClusterView view(String first) {
-        var identity = new Identity(true, "us", "run-1", first, Optional.of(FIRST), Stage.JOINED);
+        var identity = new DataOwner(true, "us", "run-1", first, Optional.of(FIRST), Stage.JOINED);
         var answer =
                 new Answered(
                         FIRST,
@@ -274,7 +276,7 @@ class StepExecutorTest {
                         Optional.empty(),
                         Data.NONE,
                         Optional.empty(),
-                        new Silent("nothing runs"));
+                        new NoResponse("nothing runs"));
         var members = List.of(member(FIRST, first, serving), member(SECOND, "c-2", empty));
         return new ClusterView(
                 Instant.now(),
@@ -312,12 +314,12 @@ class StepExecutorTest {
         }
 
         @Override
-        public Probe probe(Endpoint endpoint, Duration deadline) {
+        public EndpointProbe probe(Endpoint endpoint, Duration deadline) {
             throw new UnsupportedOperationException();
         }
 
         @Override
-        public HashSample hash(Endpoint endpoint, long revision, Duration deadline) {
+        public MemberHash hash(Endpoint endpoint, long revision, Duration deadline) {
             throw new UnsupportedOperationException();
         }
 
@@ -354,12 +356,12 @@ class StepExecutorTest {
         }
 
         @Override
-        public void start(HostSpec host, StartOrder order) {
+        public void start(HostSpec host, LaunchSpec order) {
             throw new UnsupportedOperationException();
         }
 
         @Override
-        public Optional<Path> setAside(HostSpec host, String reason) {
+        public Optional<Path> quarantine(HostSpec host, String reason) {
             throw new UnsupportedOperationException();
         }
 
@@ -373,9 +375,9 @@ class StepExecutorTest {
         return new EtcdBinaries(
                 EtcdVersion.DEFAULT,
                 directory,
-                Origin.IMPORTED,
+                ReleaseOrigin.IMPORTED,
                 "nowhere",
-                Arrays.stream(Binary.values())
+                Arrays.stream(EtcdBinary.values())
                         .collect(
                                 Collectors.toMap(
                                         Function.identity(), _ -> Sha256.parse("0".repeat(64)))));

@@ -2,23 +2,23 @@ package dev.quorate.manager.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.control.Cluster.Outside;
-import dev.quorate.manager.etcd.GrpcEtcd;
+import dev.quorate.manager.control.Cluster.ClusterPorts;
+import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.host.MemberRecord;
-import dev.quorate.manager.observe.Owner;
-import dev.quorate.manager.observe.SideBySide;
-import dev.quorate.manager.plan.Intent;
-import dev.quorate.manager.spec.EtcdVersion;
-import dev.quorate.manager.spec.FreePorts;
+import dev.quorate.manager.observe.ExpectedOwner;
+import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.LocalClusterSpec;
-import dev.quorate.manager.spec.MemberId;
-import dev.quorate.manager.state.ClusterHome;
-import dev.quorate.manager.state.Home;
+import dev.quorate.manager.spec.local.FreePorts;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.file.StateDirectory;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,40 +45,41 @@ class ClusterTest {
         try (var cluster = open()) {
             var spec = cluster.spec();
             var start = new Intent.Start(List.of(spec.hosts().getFirst().name()));
-            var seen = cluster.home().appliedIndexes();
+            var seen = cluster.state().appliedIndexes();
 
             assertThat(cluster.observe(Duration.ofSeconds(10)).hosts())
                     .allMatch(at -> at.trouble().isEmpty());
             assertThat(cluster.preview(start, spec).steps()).isNotEmpty();
             assertThat(cluster.history(start, seen).appliedIndexes())
                     .isEqualTo(seen)
-                    .isNotEqualTo(cluster.home().appliedIndexes());
+                    .isNotEqualTo(cluster.state().appliedIndexes());
         }
     }
 
     private Cluster open() throws IOException {
-        var home = Home.open(directory.resolve("home"));
+        var home = StateDirectory.open(directory.resolve("home"));
         var spec =
                 new LocalClusterSpec(FreePorts.of(directory), Set.of())
                         .create("c", 1, EtcdVersion.DEFAULT, directory.resolve("data"));
         var clock = InstantSource.system();
         try (var founded =
-                new Clusters(home, clock, new Random(1)).prepare(spec, "", Optional.empty())) {
-            founded.home().writeAppliedIndexes(Map.of(MEMBER, 5L));
+                new ClusterRegistry(home, clock, new Random(1))
+                        .prepare(spec, "", Optional.empty())) {
+            founded.state().writeAppliedIndexes(Map.of(MEMBER, 5L));
             return Cluster.open(
                     home,
-                    founded.home(),
-                    new Outside(
+                    founded.state(),
+                    new ClusterPorts(
                             new GrpcEtcd(Cluster.tls(founded.pki())),
-                            new GoingOn(founded.home(), founded.owner()),
-                            SideBySide.threads(1),
+                            new GoingOn(founded.state(), founded.owner()),
+                            FanOut.threads(1),
                             Clock.of(clock)));
         }
     }
 
     /// The host of a member that has ended. Somebody else starts it before the look is over, and
     /// writes down how far it has come.
-    private record GoingOn(ClusterHome records, Owner owner) implements Host {
+    private record GoingOn(FileClusterState records, ExpectedOwner owner) implements Host {
         @Override
         public HostFacts inspect(HostSpec host) throws IOException {
             long end = records.appliedIndexes().getOrDefault(MEMBER, 0L);
@@ -115,7 +116,7 @@ class ClusterTest {
         }
 
         @Override
-        public void start(HostSpec host, StartOrder order) {
+        public void start(HostSpec host, LaunchSpec order) {
             throw new UnsupportedOperationException();
         }
 
@@ -125,7 +126,7 @@ class ClusterTest {
         }
 
         @Override
-        public Optional<Path> setAside(HostSpec host, String reason) {
+        public Optional<Path> quarantine(HostSpec host, String reason) {
             throw new UnsupportedOperationException();
         }
 

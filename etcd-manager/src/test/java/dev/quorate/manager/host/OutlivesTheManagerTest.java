@@ -3,6 +3,7 @@ package dev.quorate.manager.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.host.IdentityRecord.State;
+import dev.quorate.manager.host.local.FakeMember;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

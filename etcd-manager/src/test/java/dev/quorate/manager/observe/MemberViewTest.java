@@ -2,15 +2,15 @@ package dev.quorate.manager.observe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.observe.Answer.Answered;
-import dev.quorate.manager.observe.Answer.Silent;
+import dev.quorate.manager.observe.DataOwner.Stage;
 import dev.quorate.manager.observe.HostView.Data;
 import dev.quorate.manager.observe.HostView.Signs;
-import dev.quorate.manager.observe.Identity.Stage;
 import dev.quorate.manager.observe.MemberView.State;
 import dev.quorate.manager.observe.Membership.Member;
+import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.observe.ProbeResult.NoResponse;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.MemberId;
 
 import org.junit.jupiter.api.Test;
 
@@ -52,7 +52,7 @@ class MemberViewTest {
 
     @Test
     void aMemberThatAnswersIsThereWhateverItsHostRemembers() {
-        var before = new Identity(true, "us", "run-1", "c-1", Optional.of(ID), Stage.JOINED);
+        var before = new DataOwner(true, "us", "run-1", "c-1", Optional.of(ID), Stage.JOINED);
         var member = new Member(new MemberId(8), "c-1", List.of(HOST.peerUrl()), List.of(), false);
 
         assertThat(new MemberView(member, Optional.of(host(before, answer(member.id())))).state())
@@ -65,7 +65,7 @@ class MemberViewTest {
 
     @Test
     void aMemberThatWasStartedAMomentAgoBesideAnothersRecordIsAwaited() {
-        var before = new Identity(true, "us", "run-1", "c-1", Optional.of(ID), Stage.JOINED);
+        var before = new DataOwner(true, "us", "run-1", "c-1", Optional.of(ID), Stage.JOINED);
         var added = new Member(new MemberId(8), "", List.of(HOST.peerUrl()), List.of(), false);
         var at =
                 new HostView(
@@ -75,7 +75,7 @@ class MemberViewTest {
                         Optional.of(Instant.EPOCH),
                         Data.NONE,
                         Optional.empty(),
-                        new Silent("nothing answers"));
+                        new NoResponse("nothing answers"));
 
         assertThat(new MemberView(added, Optional.of(at)).state()).isEqualTo(State.UNRESPONSIVE);
     }
@@ -83,10 +83,10 @@ class MemberViewTest {
     /// Whoever has added it may still have to end the one before.
     @Test
     void aMemberThatHasNeverRunHasLostNothingWhereTheOneBeforeStillRuns() {
-        var before = new Identity(true, "us", "run-1", "c-1", Optional.of(ID), Stage.JOINED);
+        var before = new DataOwner(true, "us", "run-1", "c-1", Optional.of(ID), Stage.JOINED);
         var added = new Member(new MemberId(8), "", List.of(HOST.peerUrl()), List.of(), false);
 
-        for (var said : List.of(answer(ID), new Silent("frozen"))) {
+        for (var said : List.of(answer(ID), new NoResponse("frozen"))) {
             assertThat(new MemberView(added, Optional.of(host(before, said))).state())
                     .isEqualTo(State.UNSTARTED);
         }
@@ -94,7 +94,7 @@ class MemberViewTest {
 
     @Test
     void aMemberThatRunsOnAnotherDirectoryHasLostNothing() {
-        var own = new Identity(true, "us", "run-1", "c-1", Optional.of(ID), Stage.JOINED);
+        var own = new DataOwner(true, "us", "run-1", "c-1", Optional.of(ID), Stage.JOINED);
         var member = new Member(ID, "c-1", List.of(HOST.peerUrl()), List.of(), false);
         var moved =
                 new HostView(
@@ -109,7 +109,7 @@ class MemberViewTest {
         assertThat(new MemberView(member, Optional.of(moved)).state()).isEqualTo(State.HEALTHY);
     }
 
-    private static Answer answer(MemberId id) {
+    private static ProbeResult answer(MemberId id) {
         return new Answered(
                 id,
                 0xc1,
@@ -129,11 +129,11 @@ class MemberViewTest {
                 List.of());
     }
 
-    private static HostView host(Identity identity, Answer answer) {
+    private static HostView host(DataOwner identity, ProbeResult answer) {
         return host(identity, answer, true);
     }
 
-    private static HostView host(Identity identity, Answer answer, boolean running) {
+    private static HostView host(DataOwner identity, ProbeResult answer, boolean running) {
         return new HostView(
                 HOST,
                 true,
@@ -149,7 +149,7 @@ class MemberViewTest {
     }
 
     private static State state(Stage stage, Data data, boolean running, Signs signs) {
-        var identity = new Identity(true, "us", "run-1", "c-1", Optional.of(ID), stage);
+        var identity = new DataOwner(true, "us", "run-1", "c-1", Optional.of(ID), stage);
         var member = new Member(ID, "c-1", List.of(HOST.peerUrl()), List.of(), false);
         var at =
                 new HostView(
@@ -159,7 +159,7 @@ class MemberViewTest {
                         running ? Optional.of(Instant.EPOCH) : Optional.empty(),
                         data,
                         Optional.empty(),
-                        new Silent("nothing answers"),
+                        new NoResponse("nothing answers"),
                         signs);
         return new MemberView(member, Optional.of(at)).state();
     }

@@ -4,18 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.certs.AlternativeName;
 import dev.quorate.certs.ClusterPki;
-import dev.quorate.manager.etcd.ClientTls;
-import dev.quorate.manager.etcd.GrpcEtcd;
-import dev.quorate.manager.etcd.StandInMember;
+import dev.quorate.manager.etcd.grpc.ClientTls;
+import dev.quorate.manager.etcd.grpc.FakeEtcdServer;
+import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.host.IdentityRecord;
-import dev.quorate.manager.host.LocalHost;
+import dev.quorate.manager.host.local.LocalHost;
 import dev.quorate.manager.observe.MemberView.State;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.EtcdVersion;
-import dev.quorate.manager.spec.FreePorts;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.LocalClusterSpec;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.local.FreePorts;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,12 +41,12 @@ import java.util.Set;
 class ObserverTest {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final Duration LIFE = Duration.ofDays(1);
-    private static final Owner OWNER = new Owner("manager-1", "uid-1");
+    private static final ExpectedOwner OWNER = new ExpectedOwner("manager-1", "uid-1");
 
     @TempDir private Path directory;
     private ClusterSpec spec;
     private LocalHost hosts;
-    private StandInMember member;
+    private FakeEtcdServer member;
     private GrpcEtcd etcd;
     private Observer observer;
 
@@ -70,14 +70,14 @@ class ObserverTest {
                 pki.issueMember(
                         "m", List.of(AlternativeName.parse("127.0.0.1")), LIFE, Instant.now());
         var own = pki.client(ClusterPki.OWN_CLIENT);
-        member = StandInMember.at(spec.hosts(), 0, files);
+        member = FakeEtcdServer.at(spec.hosts(), 0, files);
         etcd = new GrpcEtcd(new ClientTls(own.trustedFile(), own.certificateFile(), own.keyFile()));
         observer =
                 new Observer(
                         etcd,
                         hosts,
                         InstantSource.system(),
-                        SideBySide.threads(3),
+                        FanOut.threads(3),
                         (_, _) -> List.of());
         assertThat(observer.observe(spec, OWNER, DEADLINE).hosts()).allMatch(HostView::reachable);
     }
@@ -128,7 +128,8 @@ class ObserverTest {
 
         var view = observer.observe(spec, OWNER, DEADLINE);
 
-        assertThat(view.hosts().getFirst().stranger()).contains(new Answer.Stranger(1, 2));
+        assertThat(view.hosts().getFirst().stranger())
+                .contains(new ProbeResult.ForeignCluster(1, 2));
         assertThat(view.membership()).isEmpty();
     }
 
@@ -141,8 +142,8 @@ class ObserverTest {
 
         var at = observer.observe(spec, OWNER, DEADLINE).hosts().getLast();
 
-        assertThat(at.identity().flatMap(Identity::id)).contains(new MemberId(3));
-        assertThat(at.identity().map(Identity::stage)).contains(Identity.Stage.STARTED);
+        assertThat(at.identity().flatMap(DataOwner::id)).contains(new MemberId(3));
+        assertThat(at.identity().map(DataOwner::stage)).contains(DataOwner.Stage.STARTED);
     }
 
     /// As where somebody has founded another cluster there.
@@ -153,7 +154,7 @@ class ObserverTest {
 
         var at = observer.observe(spec, OWNER, DEADLINE).hosts().getLast();
 
-        assertThat(at.identity().flatMap(Identity::id)).contains(new MemberId(3));
+        assertThat(at.identity().flatMap(DataOwner::id)).contains(new MemberId(3));
         assertThat(at.trouble()).isEmpty();
     }
 
@@ -168,12 +169,12 @@ class ObserverTest {
                         etcd,
                         hosts,
                         InstantSource.system(),
-                        SideBySide.threads(3),
+                        FanOut.threads(3),
                         (_, _) -> List.of());
 
         var view = another.observe(spec, OWNER, DEADLINE);
 
-        assertThat(view.hosts().getFirst().answer()).isInstanceOf(Answer.Silent.class);
+        assertThat(view.hosts().getFirst().answer()).isInstanceOf(ProbeResult.NoResponse.class);
         assertThat(view.membership()).isEmpty();
     }
 

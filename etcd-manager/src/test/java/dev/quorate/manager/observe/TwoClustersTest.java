@@ -3,17 +3,17 @@ package dev.quorate.manager.observe;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
-import dev.quorate.manager.etcd.HashSample;
+import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.MemberList.EtcdMember;
-import dev.quorate.manager.etcd.Probe;
-import dev.quorate.manager.host.LocalHost;
+import dev.quorate.manager.host.local.LocalHost;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.EtcdVersion;
-import dev.quorate.manager.spec.FreePorts;
-import dev.quorate.manager.spec.LocalClusterSpec;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.local.FreePorts;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -81,12 +81,8 @@ class TwoClustersTest {
     private Membership membership(Etcd etcd) throws InterruptedException {
         var hosts = new LocalHost(directory.resolve("home"), InstantSource.system());
         return new Observer(
-                        etcd,
-                        hosts,
-                        InstantSource.system(),
-                        SideBySide.threads(3),
-                        (_, _) -> List.of())
-                .observe(spec, new Owner("manager-1", "uid-1"), Duration.ofSeconds(10))
+                        etcd, hosts, InstantSource.system(), FanOut.threads(3), (_, _) -> List.of())
+                .observe(spec, new ExpectedOwner("manager-1", "uid-1"), Duration.ofSeconds(10))
                 .membership()
                 .orElseThrow();
     }
@@ -114,11 +110,11 @@ class TwoClustersTest {
         }
 
         @Override
-        public Probe probe(Endpoint endpoint, Duration deadline) {
+        public EndpointProbe probe(Endpoint endpoint, Duration deadline) {
             var id = at(endpoint);
-            return new Probe(
+            return new EndpointProbe(
                     Optional.of(
-                            new Probe.Status(
+                            new EndpointProbe.Status(
                                     1,
                                     new MemberId(id),
                                     Optional.ofNullable(leaders.get(id)).map(MemberId::new),
@@ -165,7 +161,7 @@ class TwoClustersTest {
         }
 
         @Override
-        public HashSample hash(Endpoint endpoint, long revision, Duration deadline) {
+        public MemberHash hash(Endpoint endpoint, long revision, Duration deadline) {
             throw new UnsupportedOperationException();
         }
 

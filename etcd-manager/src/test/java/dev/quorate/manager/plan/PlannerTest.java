@@ -1,25 +1,31 @@
 package dev.quorate.manager.plan;
 
-import static dev.quorate.manager.plan.Decided.first;
-import static dev.quorate.manager.plan.Decided.refusal;
-import static dev.quorate.manager.plan.Decided.steps;
-import static dev.quorate.manager.plan.Shape.Condition.DEAD;
-import static dev.quorate.manager.plan.Shape.Condition.HEALTHY;
-import static dev.quorate.manager.plan.Shape.Condition.LEARNER;
-import static dev.quorate.manager.plan.Shape.Condition.UNKNOWN;
-import static dev.quorate.manager.plan.Shape.Condition.WIPED;
-import static dev.quorate.manager.plan.Shape.id;
+import static dev.quorate.manager.plan.model.Decided.first;
+import static dev.quorate.manager.plan.model.Decided.refusal;
+import static dev.quorate.manager.plan.model.Decided.steps;
+import static dev.quorate.manager.plan.model.Shape.Condition.DEAD;
+import static dev.quorate.manager.plan.model.Shape.Condition.HEALTHY;
+import static dev.quorate.manager.plan.model.Shape.Condition.LEARNER;
+import static dev.quorate.manager.plan.model.Shape.Condition.UNKNOWN;
+import static dev.quorate.manager.plan.model.Shape.Condition.WIPED;
+import static dev.quorate.manager.plan.model.Shape.id;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.Membership;
-import dev.quorate.manager.plan.Decision.Converged;
-import dev.quorate.manager.plan.Decision.Refuse;
-import dev.quorate.manager.plan.History.OpenOperation;
-import dev.quorate.manager.plan.PlanStep.LatchMember;
-import dev.quorate.manager.plan.PlanStep.MoveLeader;
-import dev.quorate.manager.plan.PlanStep.StartMember;
+import dev.quorate.manager.plan.model.ClusterHistory;
+import dev.quorate.manager.plan.model.ClusterHistory.OpenOperation;
+import dev.quorate.manager.plan.model.Decision;
+import dev.quorate.manager.plan.model.Decision.Converged;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.plan.model.PlanStep.MoveLeader;
+import dev.quorate.manager.plan.model.PlanStep.RecordMemberId;
+import dev.quorate.manager.plan.model.PlanStep.StartMember;
+import dev.quorate.manager.plan.model.Shape;
 
 import org.junit.jupiter.api.Test;
 
@@ -30,12 +36,12 @@ import java.util.Optional;
 /// Rules of the planner as sentences. Those for learners, for the number of voters and for what a
 /// person starts and stops have tests of their own.
 class PlannerTest {
-    private static final Intent CONVERGE = new Intent.Converge();
+    private static final Intent CONVERGE = new Intent.Reconcile();
 
     @Test
     void doesNothingWhenNothingIsAsked() {
         var shape = Shape.of(HEALTHY, DEAD, WIPED);
-        var idle = new History(Optional.empty(), List.of(), Map.of(), 3, "run-1");
+        var idle = new ClusterHistory(Optional.empty(), List.of(), Map.of(), 3, "run-1");
 
         var decision = new Planner().decide(shape.spec(3), shape.view(), idle, Shape.NOW);
 
@@ -89,7 +95,7 @@ class PlannerTest {
     void givesUpAClusterWhoseMajorityIsLostAndSaysHowToGoOn() {
         var decision = Shape.of(HEALTHY, WIPED, WIPED).decide(CONVERGE, 3);
 
-        assertThat(refusal(decision)).isEqualTo("QUORUM_LOST");
+        assertThat(refusal(decision)).isEqualTo(ErrorCode.QUORUM_LOST);
         assertThat(((Refuse) decision).hazard()).contains("c-2", "c-3");
         assertThat(((Refuse) decision).remedy()).contains("quorate restore plan");
     }
@@ -109,10 +115,10 @@ class PlannerTest {
         var preview = Shape.of(HEALTHY, HEALTHY, HEALTHY).with(2).preview(CONVERGE, 5);
 
         assertThat(preview.steps())
-                .extracting(proceed -> Preview.summary(proceed.step()))
+                .extracting(proceed -> PlanPreview.summary(proceed.step()))
                 .contains("latch c-4 under the id that etcd gives it")
                 .noneMatch(summary -> summary.matches("latch .* as member .*"));
-        assertThat(Preview.summary(new LatchMember("h1", "c-1", id(1), Shape.CLUSTER)))
+        assertThat(PlanPreview.summary(new RecordMemberId("h1", "c-1", id(1), Shape.CLUSTER)))
                 .isEqualTo("latch c-1 as member 0000000000000001");
     }
 
@@ -120,7 +126,7 @@ class PlannerTest {
     void givesUpAMemberThatEndsEachTimeItIsStarted() {
         var decision = afterStarts(Shape.of(HEALTHY, HEALTHY, DEAD), Map.of("h3", 3));
 
-        assertThat(refusal(decision)).isEqualTo("CRASH_LOOP");
+        assertThat(refusal(decision)).isEqualTo(ErrorCode.CRASH_LOOP);
     }
 
     @Test
@@ -137,7 +143,7 @@ class PlannerTest {
         var open =
                 new OpenOperation(
                         asked.id(), asked.intent(), asked.openedAt(), asked.lastEffectAt(), starts);
-        var history = new History(Optional.of(open), List.of(), Map.of(), 3, "run-1");
+        var history = new ClusterHistory(Optional.of(open), List.of(), Map.of(), 3, "run-1");
         return new Planner().decide(shape.spec(3), shape.view(), history, Shape.NOW);
     }
 
@@ -167,10 +173,10 @@ class PlannerTest {
         var left = new Membership(list.clusterId(), list.raftTerm(), true, others);
         var seen = new ClusterView(view.at(), Optional.of(left), view.hosts().subList(1, 3));
         var move = shape.asking(new Intent.MoveLeader(id(1), Optional.empty()));
-        var later = Shape.NOW.plus(Situation.PATIENCE);
+        var later = Shape.NOW.plus(PlanContext.PATIENCE);
 
         assertThat(refusal(new Planner().decide(shape.spec(3), seen, move, later)))
-                .isEqualTo("NO_LEADER");
+                .isEqualTo(ErrorCode.NO_LEADER);
     }
 
     @Test
@@ -179,8 +185,9 @@ class PlannerTest {
         var toAnybody = new Intent.MoveLeader(id(1), Optional.empty());
 
         assertThat(refusal(Shape.of(HEALTHY, HEALTHY, UNKNOWN).decide(toTheThird, 3)))
-                .isEqualTo("NO_SUCCESSOR");
-        assertThat(refusal(Shape.of(HEALTHY).decide(toAnybody, 1))).isEqualTo("NO_SUCCESSOR");
+                .isEqualTo(ErrorCode.NO_SUCCESSOR);
+        assertThat(refusal(Shape.of(HEALTHY).decide(toAnybody, 1)))
+                .isEqualTo(ErrorCode.NO_SUCCESSOR);
     }
 
     @Test

@@ -1,6 +1,7 @@
 package dev.quorate.manager.release;
 
-import dev.quorate.manager.spec.EtcdVersion;
+import dev.quorate.manager.release.install.EtcdReleases;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -15,14 +16,14 @@ import java.util.TreeMap;
 
 /// A machine of its own in a temporary directory: a cache, an empty `PATH`, and programs that only
 /// tell a version. Nothing real is found from there, and no network is reached.
-final class Bench {
-    static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
+public final class Bench {
+    public static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
     private final Path root;
     private final Map<String, String> environment = new TreeMap<>();
     private String userName = "ops";
 
-    Bench(Path root) throws IOException {
+    public Bench(Path root) throws IOException {
         this.root = root;
         Files.createDirectories(path());
         environment.put("PATH", path().toString());
@@ -31,61 +32,61 @@ final class Bench {
         environment.put("QUORATE_ETCD_MIRROR", root.resolve("no-mirror").toUri().toString());
     }
 
-    Path cache() {
+    public Path cache() {
         return root.resolve("cache");
     }
 
-    Path path() {
+    public Path path() {
         return root.resolve("path");
     }
 
-    Path directory(String name) {
+    public Path directory(String name) {
         return root.resolve(name);
     }
 
     /// Where the cache keeps a version.
-    Path cached(String version) {
+    public Path cached(String version) {
         return cache().resolve("etcd").resolve(version).resolve("linux-amd64");
     }
 
-    Bench with(String variable, Object value) {
+    public Bench with(String variable, Object value) {
         environment.put(variable, value.toString());
         return this;
     }
 
-    Bench without(String variable) {
+    public Bench without(String variable) {
         environment.remove(variable);
         return this;
     }
 
-    Bench as(String user) {
+    public Bench as(String user) {
         userName = user;
         return this;
     }
 
-    Machine machine() {
+    public Machine machine() {
         return new Machine(environment, "Linux", "amd64", userName);
     }
 
-    EtcdReleases releases() {
+    public EtcdReleases releases() {
         return new EtcdReleases(machine(), Clock.fixed(NOW, ZoneOffset.UTC));
     }
 
     /// A program on the bench's `PATH`.
-    void program(String name, String script) throws IOException {
+    public void program(String name, String script) throws IOException {
         executable(path().resolve(name), script);
     }
 
     /// Binaries that say that they are of a version.
-    static Path binaries(Path directory, String version) throws IOException {
+    public static Path binaries(Path directory, String version) throws IOException {
         Files.createDirectories(directory);
-        for (var binary : Binary.of(EtcdVersion.parse(version))) {
+        for (var binary : EtcdBinary.of(EtcdVersion.parse(version))) {
             executable(directory.resolve(binary.fileName()), script(binary, version));
         }
         return directory;
     }
 
-    static String script(Binary binary, String version) {
+    static String script(EtcdBinary binary, String version) {
         return switch (binary) {
             case ETCD -> "[ \"$1\" = --version ] && echo 'etcd Version: %s'\n".formatted(version);
             case ETCDCTL ->
@@ -95,21 +96,21 @@ final class Bench {
         };
     }
 
-    static void executable(Path file, String script) throws IOException {
+    public static void executable(Path file, String script) throws IOException {
         Files.writeString(file, "#!/bin/sh\n" + script);
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 
     /// Changes a binary without changing what it says.
-    static void tamper(Path binary) throws IOException {
+    public static void tamper(Path binary) throws IOException {
         Files.writeString(binary, Files.readString(binary) + "# changed\n");
     }
 
     /// The archive of a release, as the official place has it.
-    static byte[] archive(String version) throws IOException {
+    public static byte[] archive(String version) throws IOException {
         var folder = "etcd-v%s-linux-amd64/".formatted(version);
         var tar = new TarWriter().directory(folder).file(folder + "README.md", "about etcd");
-        for (var binary : Binary.of(EtcdVersion.parse(version))) {
+        for (var binary : EtcdBinary.of(EtcdVersion.parse(version))) {
             tar.file(folder + binary.fileName(), "#!/bin/sh\n" + script(binary, version));
         }
         return tar.gzipped();
@@ -129,7 +130,7 @@ final class Bench {
         return mirror;
     }
 
-    static String digest(byte[] content) throws IOException {
+    public static String digest(byte[] content) throws IOException {
         try (var in = Sha256.digesting(new ByteArrayInputStream(content))) {
             in.readAllBytes();
             return Sha256.read(in).hex();

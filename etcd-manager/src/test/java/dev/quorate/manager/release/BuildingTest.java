@@ -2,7 +2,7 @@ package dev.quorate.manager.release;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.spec.EtcdVersion;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -43,7 +43,7 @@ class BuildingTest {
 
         var installed = bench.releases().install(WANTED, ReleaseProgress.SILENT);
 
-        assertThat(installed.origin()).isEqualTo(Origin.GO_MODULES);
+        assertThat(installed.origin()).isEqualTo(ReleaseOrigin.GO_MODULES);
         assertThat(installed.detail()).isEqualTo("go.etcd.io/etcd v3.6.16, go9.9");
         assertThat(Files.readAllLines(bench.directory("log")))
                 .contains(

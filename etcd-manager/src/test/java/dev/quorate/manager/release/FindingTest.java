@@ -3,9 +3,10 @@ package dev.quorate.manager.release;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.spec.EtcdVersion;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -32,7 +33,7 @@ class FindingTest {
     void prefersConfiguredDirectoriesToTheCacheAndTheCacheToThePath() throws Exception {
         Bench.binaries(bench.path(), "3.6.16");
         assertThat(bench.releases().find(WANTED))
-                .hasValueSatisfying(b -> assertThat(b.origin()).isEqualTo(Origin.ON_PATH));
+                .hasValueSatisfying(b -> assertThat(b.origin()).isEqualTo(ReleaseOrigin.ON_PATH));
 
         var elsewhere = Bench.binaries(bench.directory("elsewhere"), "3.6.16");
         bench.releases().importFrom(WANTED, elsewhere, null, ReleaseProgress.SILENT);
@@ -65,7 +66,7 @@ class FindingTest {
         Bench.binaries(bench.path(), "3.6.16");
 
         assertThat(bench.releases().find(WANTED))
-                .hasValueSatisfying(b -> assertThat(b.origin()).isEqualTo(Origin.ON_PATH));
+                .hasValueSatisfying(b -> assertThat(b.origin()).isEqualTo(ReleaseOrigin.ON_PATH));
     }
 
     @ParameterizedTest
@@ -75,7 +76,7 @@ class FindingTest {
         Files.delete(bench.path().resolve(tool));
         assertThat(bench.releases().find(WANTED)).isEmpty();
 
-        var binary = Binary.named(tool).orElseThrow();
+        var binary = EtcdBinary.named(tool).orElseThrow();
         Bench.executable(bench.path().resolve(tool), Bench.script(binary, "3.6.15"));
         assertThat(bench.releases().find(WANTED)).isEmpty();
     }
@@ -87,7 +88,7 @@ class FindingTest {
         var found = bench.releases().find(EtcdVersion.parse("3.4.23")).orElseThrow();
 
         assertThat(found.etcdutl()).isEmpty();
-        assertThat(found.restoreTool()).isEqualTo(Binary.ETCDCTL);
+        assertThat(found.restoreTool()).isEqualTo(EtcdBinary.ETCDCTL);
         found.verify();
     }
 
@@ -114,16 +115,17 @@ class FindingTest {
     void pinsWhatItFindsAndTellsAChangeWithBothDigestsBeforeAStart() throws Exception {
         Bench.binaries(bench.path(), "3.6.16");
         var first = bench.releases().find(WANTED).orElseThrow();
-        assertThat(first.verified(Binary.ETCD)).isEqualTo(bench.path().resolve("etcd"));
+        assertThat(first.verified(EtcdBinary.ETCD)).isEqualTo(bench.path().resolve("etcd"));
 
         Bench.tamper(bench.path().resolve("etcd"));
         var again = bench.releases().find(WANTED).orElseThrow();
         var refusal =
-                catchThrowableOfType(OperatorException.class, () -> again.verified(Binary.ETCD));
+                catchThrowableOfType(
+                        OperatorException.class, () -> again.verified(EtcdBinary.ETCD));
 
         assertThat(refusal.failure()).isEqualTo(Failure.MISMATCH);
         assertThat(refusal)
-                .hasMessageContaining(first.digest(Binary.ETCD).hex())
+                .hasMessageContaining(first.digest(EtcdBinary.ETCD).hex())
                 .hasMessageContaining(Sha256.of(bench.path().resolve("etcd")).hex());
         assertThat(refusal.remedy())
                 .contains("quorate etcd install 3.6.16")
@@ -164,7 +166,7 @@ class FindingTest {
 
         var refusal = catchThrowableOfType(OperatorException.class, found::verify);
 
-        assertThat(refusal.code()).isEqualTo("ETCD_BINARY_GONE");
+        assertThat(refusal.code()).isEqualTo(ErrorCode.ETCD_BINARY_MISSING);
     }
 
     @ParameterizedTest
@@ -187,7 +189,7 @@ class FindingTest {
         var refusal =
                 catchThrowableOfType(OperatorException.class, () -> bench.releases().find(WANTED));
 
-        assertThat(refusal.code()).isEqualTo("ETCD_PINS_DAMAGED");
+        assertThat(refusal.code()).isEqualTo(ErrorCode.ETCD_PINS_DAMAGED);
     }
 
     @Test

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.spec.EtcdVersion;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
@@ -35,7 +35,7 @@ class ImportingTest {
         var digest = Sha256.of(archive).hex().toUpperCase(Locale.ROOT);
         var imported = imported(archive, digest);
 
-        assertThat(imported.origin()).isEqualTo(Origin.IMPORTED);
+        assertThat(imported.origin()).isEqualTo(ReleaseOrigin.IMPORTED);
         assertThat(imported.detail()).isEqualTo(archive + " sha256:" + Sha256.of(archive));
         imported.verify();
         assertThat(bench.releases().find(WANTED)).contains(imported);
@@ -114,7 +114,7 @@ class ImportingTest {
         var second = imported(other, null);
 
         second.verify();
-        assertThat(second.digest(Binary.ETCD)).isNotEqualTo(first.digest(Binary.ETCD));
+        assertThat(second.digest(EtcdBinary.ETCD)).isNotEqualTo(first.digest(EtcdBinary.ETCD));
     }
 
     private EtcdBinaries imported(Path from, @Nullable String sha256) throws Exception {

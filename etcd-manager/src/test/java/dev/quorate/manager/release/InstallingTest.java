@@ -3,9 +3,10 @@ package dev.quorate.manager.release;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.spec.EtcdVersion;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
@@ -21,7 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-class InstallingTest {
+public class InstallingTest {
     private static final EtcdVersion WANTED = EtcdVersion.parse("3.6.16");
 
     @TempDir Path directory;
@@ -40,7 +41,7 @@ class InstallingTest {
         var installed = bench.releases().install(WANTED, ReleaseProgress.SILENT);
 
         assertThat(installed.directory()).isEqualTo(bench.cached("3.6.16"));
-        assertThat(installed.origin()).isEqualTo(Origin.OFFICIAL);
+        assertThat(installed.origin()).isEqualTo(ReleaseOrigin.OFFICIAL);
         installed.verify();
         assertThat(names(installed.directory()))
                 .containsExactly("etcd", "etcdctl", "etcdutl", "release.json");
@@ -153,7 +154,7 @@ class InstallingTest {
         Bench.tamper(own.resolve("etcd"));
         var refusal = refusal(() -> bench.releases().install(WANTED, ReleaseProgress.SILENT));
 
-        assertThat(refusal.code()).isEqualTo("ETCD_BINARY_CHANGED");
+        assertThat(refusal.code()).isEqualTo(ErrorCode.ETCD_BINARY_CHANGED);
     }
 
     @ParameterizedTest
@@ -223,7 +224,7 @@ class InstallingTest {
                         archive.length + "/" + archive.length);
     }
 
-    static OperatorException refusal(ThrowingCallable call) {
+    public static OperatorException refusal(ThrowingCallable call) {
         return catchThrowableOfType(OperatorException.class, call);
     }
 

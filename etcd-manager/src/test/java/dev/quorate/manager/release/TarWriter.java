@@ -6,23 +6,23 @@ import java.nio.charset.StandardCharsets;
 import java.util.zip.GZIPOutputStream;
 
 /// Writes tar archives, also such as no honest program would write.
-final class TarWriter {
+public final class TarWriter {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 
-    TarWriter directory(String name) {
+    public TarWriter directory(String name) {
         return entry(name, '5', "", 0, "");
     }
 
-    TarWriter file(String name, String content) {
+    public TarWriter file(String name, String content) {
         return entry(name, '0', "", content.length(), content);
     }
 
-    TarWriter link(String name, char type, String target) {
+    public TarWriter link(String name, char type, String target) {
         return entry(name, type, target, 0, "");
     }
 
     /// @param size as the header says it, whatever the content is
-    TarWriter entry(String name, char type, String target, long size, String content) {
+    public TarWriter entry(String name, char type, String target, long size, String content) {
         var header = new byte[512];
         put(header, 0, name);
         put(header, 100, "0000755");
@@ -42,7 +42,7 @@ final class TarWriter {
         return this;
     }
 
-    byte[] gzipped() throws IOException {
+    public byte[] gzipped() throws IOException {
         var zipped = new ByteArrayOutputStream();
         try (var gzip = new GZIPOutputStream(zipped)) {
             out.writeTo(gzip);

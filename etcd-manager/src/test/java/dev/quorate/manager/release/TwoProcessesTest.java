@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 
-import dev.quorate.manager.spec.EtcdVersion;
+import dev.quorate.manager.release.install.EtcdReleases;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

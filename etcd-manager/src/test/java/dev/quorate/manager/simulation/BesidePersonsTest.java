@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.host.IdentityRecord;
-import dev.quorate.manager.plan.Intent;
+import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.simulation.Fault.Kind;
-import dev.quorate.manager.spec.MemberId;
-import dev.quorate.manager.state.Chronicle;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.file.EventLog;
 
 import org.junit.jupiter.api.Test;
 
@@ -38,12 +38,12 @@ class BesidePersonsTest {
                     .timeline()
                     .after(
                             Duration.ofMinutes(5),
-                            () -> run.command(new Intent.Converge(), same -> same));
+                            () -> run.command(new Intent.Reconcile(), same -> same));
 
             assertThat(run.run().unaided()).isTrue();
 
             assertThat(run.world().cabinet().chronicle())
-                    .extracting(Chronicle.Entry::code)
+                    .extracting(EventLog.Entry::code)
                     .contains("REMOVED_OUTSIDE");
         }
     }

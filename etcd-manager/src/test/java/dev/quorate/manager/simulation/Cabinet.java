@@ -1,15 +1,15 @@
 package dev.quorate.manager.simulation;
 
-import dev.quorate.manager.plan.Ailment;
-import dev.quorate.manager.plan.Vigil.Orders;
+import dev.quorate.manager.plan.model.MemberCondition;
+import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.MemberId;
-import dev.quorate.manager.state.Chronicle;
+import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord;
-import dev.quorate.manager.state.Holds.Role;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.JournalEntry;
-import dev.quorate.manager.state.WatchNote;
+import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.ReconcileStatus;
+import dev.quorate.manager.state.file.EventLog;
 
 import org.jspecify.annotations.Nullable;
 
@@ -27,13 +27,13 @@ final class Cabinet {
 
     private final TreeMap<String, List<JournalEntry>> journal = new TreeMap<>();
     private final EnumMap<Role, ModelHolds.Slot> slots = new EnumMap<>(Role.class);
-    private final List<Chronicle.Entry> chronicle = new ArrayList<>();
+    private final List<EventLog.Entry> chronicle = new ArrayList<>();
     private ClusterSpec spec;
     private ClusterRecord record;
     private Map<MemberId, Long> indexes = Map.of();
-    private Map<MemberId, Ailment> ailments = Map.of();
-    private Orders orders = Orders.NONE;
-    private @Nullable WatchNote note;
+    private Map<MemberId, MemberCondition> ailments = Map.of();
+    private Suspensions orders = Suspensions.NONE;
+    private @Nullable ReconcileStatus note;
     private @Nullable Copy copy;
     private Optional<Integer> asked = Optional.empty();
     private long version;
@@ -44,8 +44,8 @@ final class Cabinet {
             ClusterSpec spec,
             Optional<Integer> asked,
             Map<MemberId, Long> indexes,
-            Map<MemberId, Ailment> ailments,
-            Orders orders) {}
+            Map<MemberId, MemberCondition> ailments,
+            Suspensions orders) {}
 
     Cabinet(ClusterSpec spec, ClusterRecord record) {
         this.spec = spec;
@@ -166,35 +166,35 @@ final class Cabinet {
         indexes = Map.copyOf(next);
     }
 
-    Map<MemberId, Ailment> ailments() {
+    Map<MemberId, MemberCondition> ailments() {
         return ailments;
     }
 
-    void writeAilments(Map<MemberId, Ailment> next) {
+    void writeAilments(Map<MemberId, MemberCondition> next) {
         ailments = Map.copyOf(next);
     }
 
-    Orders orders() {
+    Suspensions orders() {
         return orders;
     }
 
-    void write(Orders next) {
+    void write(Suspensions next) {
         orders = next;
     }
 
-    @Nullable WatchNote note() {
+    @Nullable ReconcileStatus note() {
         return note;
     }
 
-    void write(WatchNote next) {
+    void write(ReconcileStatus next) {
         note = next;
     }
 
-    void enter(Chronicle.Entry entry) {
+    void enter(EventLog.Entry entry) {
         chronicle.add(entry);
     }
 
-    List<Chronicle.Entry> chronicle() {
+    List<EventLog.Entry> chronicle() {
         return chronicle;
     }
 

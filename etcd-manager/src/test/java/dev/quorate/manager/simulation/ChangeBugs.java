@@ -3,7 +3,7 @@ package dev.quorate.manager.simulation;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Duration;
 

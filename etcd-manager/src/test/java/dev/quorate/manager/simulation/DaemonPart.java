@@ -1,12 +1,12 @@
 package dev.quorate.manager.simulation;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.control.Watcher;
-import dev.quorate.manager.control.Works;
-import dev.quorate.manager.state.Holds;
-import dev.quorate.manager.state.Holds.Hold;
-import dev.quorate.manager.state.Holds.Role;
+import dev.quorate.manager.control.ClusterContext;
+import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.state.LockManager.HeldLock;
+import dev.quorate.manager.state.LockManager.Role;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -17,7 +17,11 @@ import java.time.Duration;
 /// @param binaries stand-ins, since nothing is run
 /// @param beforeRound what it does besides
 record DaemonPart(
-        World world, Program program, Works works, Watcher.Binaries binaries, Runnable beforeRound)
+        World world,
+        Program program,
+        ClusterContext works,
+        ClusterReconciler.Binaries binaries,
+        Runnable beforeRound)
         implements Timeline.Part {
     private static final Duration STAND_BY = Duration.ofMillis(500);
     private static final Duration PAUSE_FIRST = Duration.ofMillis(250);
@@ -41,7 +45,7 @@ record DaemonPart(
     public void play() throws InterruptedException {
         while (!program.toldToStop()) {
             try (var hold =
-                    works.records().holds().takeYielding(Role.WATCH, "daemon run", "daemon")) {
+                    works.records().locks().takeYielding(Role.LEADER, "daemon run", "daemon")) {
                 watch(hold);
             } catch (OperatorException busy) {
                 if (busy.failure() != Failure.BUSY) {
@@ -54,10 +58,10 @@ record DaemonPart(
         }
     }
 
-    private void watch(Hold hold) throws IOException, InterruptedException {
+    private void watch(HeldLock hold) throws IOException, InterruptedException {
         var longer = PAUSE_FIRST;
         while (!program.toldToStop()) {
-            try (var watcher = Watcher.over(works, watch(hold, this), binaries)) {
+            try (var watcher = ClusterReconciler.over(works, watch(hold, this), binaries)) {
                 while (!program.toldToStop()) {
                     longer = round(watcher, longer);
                 }
@@ -73,7 +77,7 @@ record DaemonPart(
         }
     }
 
-    private Duration round(Watcher watcher, Duration longer)
+    private Duration round(ClusterReconciler watcher, Duration longer)
             throws IOException, InterruptedException {
         try {
             beforeRound.run();
@@ -85,7 +89,7 @@ record DaemonPart(
             rest(pause);
             return PAUSE_FIRST;
         } catch (OperatorException problem) {
-            if (problem.code().equals(Holds.OVERTAKEN)) {
+            if (problem.code() == ErrorCode.LOCK_LOST) {
                 throw problem;
             }
             watcher.say(problem);
@@ -125,8 +129,8 @@ record DaemonPart(
         };
     }
 
-    private static Watcher.Watch watch(Hold hold, DaemonPart part) {
-        return new Watcher.Watch() {
+    private static ClusterReconciler.Watch watch(HeldLock hold, DaemonPart part) {
+        return new ClusterReconciler.Watch() {
             @Override
             public void check() throws IOException {
                 hold.check();

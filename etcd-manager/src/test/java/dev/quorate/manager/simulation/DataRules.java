@@ -1,7 +1,7 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.host.IdentityRecord;
-import dev.quorate.manager.plan.PlanStep;
+import dev.quorate.manager.plan.model.PlanStep;
 
 import org.jspecify.annotations.Nullable;
 
@@ -91,7 +91,7 @@ final class DataRules {
 
     /// Data is about to be set aside.
     void settingAside(Program program, Machine machine) {
-        operations.aimed(program, machine, PlanStep.SetAside.class, "setting aside");
+        operations.aimed(program, machine, PlanStep.QuarantineData.class, "setting aside");
         asides++;
         membership.harmless("the data on %s is set aside".formatted(machine.name()));
         var id =
@@ -110,8 +110,8 @@ final class DataRules {
         operations.announced(
                 program,
                 identity.state() == IdentityRecord.State.JOINED
-                        ? PlanStep.LatchMember.class
-                        : PlanStep.PermitMember.class,
+                        ? PlanStep.RecordMemberId.class
+                        : PlanStep.PrepareHost.class,
                 "a record");
         var before = machine.record();
         if (identity.state() == IdentityRecord.State.PERMITTED

@@ -6,10 +6,10 @@ import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberList;
-import dev.quorate.manager.plan.Intent;
+import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.simulation.Fault.Kind;
-import dev.quorate.manager.state.Chronicle;
 import dev.quorate.manager.state.JournalEntry.Type;
+import dev.quorate.manager.state.file.EventLog;
 
 import org.junit.jupiter.api.Test;
 
@@ -102,12 +102,12 @@ class ElectionsTest {
         assertThat(run.run().unaided()).isTrue();
 
         assertThat(run.world().cabinet().chronicle())
-                .extracting(Chronicle.Entry::text)
+                .extracting(EventLog.Entry::text)
                 .contains("3 members run and have no quorum yet");
         assertThat(run.world().cabinet().chronicle())
-                .extracting(Chronicle.Entry::code)
+                .extracting(EventLog.Entry::code)
                 .contains(beside)
-                .doesNotContain("QUORUM_UNSEEN");
+                .doesNotContain("QUORUM_UNCONFIRMED");
     }
 
     /// Each list is of a later term than the one before, until all is calm.

@@ -1,8 +1,8 @@
 package dev.quorate.manager.simulation;
 
-import dev.quorate.manager.plan.Intent;
-import dev.quorate.manager.spec.MemberId;
-import dev.quorate.manager.state.WatchNote;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.ReconcileStatus;
 
 import org.jspecify.annotations.Nullable;
 
@@ -129,7 +129,7 @@ final class Ending {
         return !machine.lost() && (machine.data().isEmpty() || machine.record().isPresent());
     }
 
-    private @Nullable WatchNote said() {
+    private @Nullable ReconcileStatus said() {
         return world.cabinet().note();
     }
 
@@ -153,14 +153,13 @@ final class Ending {
 
     private Optional<Intent> remedy(String code) {
         return switch (code) {
-            case "REMOVED_OUTSIDE", "TOO_MANY_VOTERS", "NO_VACANT_HOST", "NOT_APPLIED" ->
-                    Optional.of(new Intent.Converge());
+            case "REMOVED_OUTSIDE", "TOO_MANY_VOTERS", "NO_FREE_HOST", "NOT_APPLIED" ->
+                    Optional.of(new Intent.Reconcile());
             case "DATA_LOST",
                     "HOST_UNREACHABLE",
-                    "BUDGET_SPENT",
-                    "OTHERS_UNSEEN",
-                    "NO_SPARE",
-                    "UNEXPLAINED" ->
+                    "REPLACEMENT_LIMIT",
+                    "POSSIBLE_PARTITION",
+                    "IDENTITY_MISMATCH" ->
                     missing()
                             .or(this::unrecorded)
                             .map(id -> new Intent.Replace(id, Optional.empty()));

@@ -1,11 +1,11 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.etcd.HashSample;
+import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.MemberList;
-import dev.quorate.manager.etcd.Probe;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -20,7 +20,7 @@ class EtcdAround implements Etcd {
     }
 
     @Override
-    public Probe probe(Endpoint endpoint, Duration deadline) throws InterruptedException {
+    public EndpointProbe probe(Endpoint endpoint, Duration deadline) throws InterruptedException {
         return sound.probe(endpoint, deadline);
     }
 
@@ -37,7 +37,7 @@ class EtcdAround implements Etcd {
     }
 
     @Override
-    public HashSample hash(Endpoint endpoint, long revision, Duration deadline)
+    public MemberHash hash(Endpoint endpoint, long revision, Duration deadline)
             throws EtcdException, InterruptedException {
         return sound.hash(endpoint, revision, deadline);
     }

@@ -1,15 +1,15 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.host.IdentityRecord;
-import dev.quorate.manager.plan.Intent;
-import dev.quorate.manager.plan.Vigil.Maintenance;
-import dev.quorate.manager.plan.Vigil.Orders;
-import dev.quorate.manager.plan.Vigil.Pause;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.RemediationState.Maintenance;
+import dev.quorate.manager.plan.model.RemediationState.Pause;
+import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.simulation.World.Mishap;
 import dev.quorate.manager.simulation.World.Raised;
 import dev.quorate.manager.simulation.World.Strike;
-import dev.quorate.manager.spec.MemberId;
-import dev.quorate.manager.state.Holds.Role;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.LockManager.Role;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -244,7 +244,7 @@ final class Faults {
     private List<Program> whoHangs() {
         var watching =
                 simulation.daemons().stream()
-                        .filter(world.cabinet().slot(Role.WATCH)::heldBy)
+                        .filter(world.cabinet().slot(Role.LEADER)::heldBy)
                         .toList();
         return simulation.daemons().size() > 1 && !watching.isEmpty()
                 ? watching
@@ -338,18 +338,19 @@ final class Faults {
         var orders = world.cabinet().orders();
         world.cabinet()
                 .write(
-                        new Orders(
+                        new Suspensions(
                                 Optional.of(new Pause("a look at the racks", "ann", world.wall())),
                                 orders.maintenance()));
     }
 
     private void resume() {
-        world.cabinet().write(new Orders(Optional.empty(), world.cabinet().orders().maintenance()));
+        world.cabinet()
+                .write(new Suspensions(Optional.empty(), world.cabinet().orders().maintenance()));
     }
 
     /// What was ordered since is forgotten, and what was over stands again until its person sees
     /// it.
-    private void ordersWere(Orders orders) {
+    private void ordersWere(Suspensions orders) {
         world.pauseBegins();
         for (var machine : world.machines()) {
             machine.maintain(
@@ -378,19 +379,19 @@ final class Faults {
                                     "ann",
                                     world.wall(),
                                     world.wall().plus(Duration.ofDays(30))));
-                    world.cabinet().write(new Orders(world.cabinet().orders().pause(), all));
+                    world.cabinet().write(new Suspensions(world.cabinet().orders().pause(), all));
                 },
                 () -> {
                     machine.maintain(Long.MAX_VALUE);
                     Map<String, Maintenance> all =
                             new HashMap<>(world.cabinet().orders().maintenance());
                     all.remove(host);
-                    world.cabinet().write(new Orders(world.cabinet().orders().pause(), all));
+                    world.cabinet().write(new Suspensions(world.cabinet().orders().pause(), all));
                 });
     }
 
     private void resize(int by) {
-        simulation.command(new Intent.Converge(), spec -> SpecFile.resized(spec, by));
+        simulation.command(new Intent.Reconcile(), spec -> SpecFile.resized(spec, by));
     }
 
     private void restartAll() {
@@ -421,8 +422,8 @@ final class Faults {
         toMend.forEach(Runnable::run);
         // A copy of the manager's home may have brought back what was put right.
         file.putRight(file.members());
-        world.cabinet().write(Orders.NONE);
-        ordersWere(Orders.NONE);
+        world.cabinet().write(Suspensions.NONE);
+        ordersWere(Suspensions.NONE);
         world.stir();
         if (!stopped.isEmpty()) {
             simulation.command(

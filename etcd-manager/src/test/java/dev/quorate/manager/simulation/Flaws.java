@@ -3,7 +3,7 @@ package dev.quorate.manager.simulation;
 import dev.quorate.manager.control.Clock;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.host.Host;
-import dev.quorate.manager.state.Records;
+import dev.quorate.manager.state.ClusterState;
 
 import java.util.function.BiConsumer;
 
@@ -36,10 +36,10 @@ interface Flaws {
         };
     }
 
-    static Flaws inRecords(Wrong<Records> wrong) {
+    static Flaws inRecords(Wrong<ClusterState> wrong) {
         return new Flaws() {
             @Override
-            public Records records(World world, Program program, Records sound) {
+            public ClusterState records(World world, Program program, ClusterState sound) {
                 return wrong.around(world, program, sound);
             }
         };
@@ -72,7 +72,7 @@ interface Flaws {
         return sound;
     }
 
-    default Records records(World world, Program program, Records sound) {
+    default ClusterState records(World world, Program program, ClusterState sound) {
         return sound;
     }
 

@@ -1,10 +1,10 @@
 package dev.quorate.manager.simulation;
 
-import dev.quorate.manager.state.Holds;
-import dev.quorate.manager.state.Holds.Hold;
-import dev.quorate.manager.state.Holds.Holder;
-import dev.quorate.manager.state.Holds.Role;
-import dev.quorate.manager.state.Records;
+import dev.quorate.manager.state.ClusterState;
+import dev.quorate.manager.state.LockManager;
+import dev.quorate.manager.state.LockManager.HeldLock;
+import dev.quorate.manager.state.LockManager.Holder;
+import dev.quorate.manager.state.LockManager.Role;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -15,11 +15,11 @@ import java.util.function.UnaryOperator;
 final class HoldBugs {
     private HoldBugs() {}
 
-    static Records goesOnWhenOvertaken(World world, Program program, Records sound) {
+    static ClusterState goesOnWhenOvertaken(World world, Program program, ClusterState sound) {
         return holding(sound, UnaryOperator.identity(), false);
     }
 
-    static Records takesWhatAnotherHolds(World world, Program program, Records sound) {
+    static ClusterState takesWhatAnotherHolds(World world, Program program, ClusterState sound) {
         return holding(
                 sound,
                 holds -> {
@@ -31,26 +31,26 @@ final class HoldBugs {
                 true);
     }
 
-    private static Records holding(
-            Records sound, UnaryOperator<Holds> beforeTaking, boolean checked) {
+    private static ClusterState holding(
+            ClusterState sound, UnaryOperator<LockManager> beforeTaking, boolean checked) {
         return new RecordsAround(sound) {
             @Override
-            public Holds holds() throws IOException {
-                var holds = super.holds();
-                return new Holds() {
+            public LockManager locks() throws IOException {
+                var holds = super.locks();
+                return new LockManager() {
                     @Override
-                    public Hold take(Role role, String what, String person) throws IOException {
+                    public HeldLock take(Role role, String what, String person) throws IOException {
                         return wrap(beforeTaking.apply(holds).take(role, what, person));
                     }
 
                     @Override
-                    public Hold takeYielding(Role role, String what, String person)
+                    public HeldLock takeYielding(Role role, String what, String person)
                             throws IOException {
                         return wrap(beforeTaking.apply(holds).takeYielding(role, what, person));
                     }
 
                     @Override
-                    public Hold claim(Role role, String what, String person, Duration patience)
+                    public HeldLock claim(Role role, String what, String person, Duration patience)
                             throws IOException, InterruptedException {
                         return wrap(beforeTaking.apply(holds).claim(role, what, person, patience));
                     }
@@ -67,8 +67,8 @@ final class HoldBugs {
                 };
             }
 
-            private Hold wrap(Hold hold) {
-                return new Hold() {
+            private HeldLock wrap(HeldLock hold) {
+                return new HeldLock() {
                     @Override
                     public long epoch() {
                         return hold.epoch();

@@ -44,7 +44,7 @@ final class HostBugs {
                 var facts = super.inspect(host);
                 if (facts.failure().cause()
                         == dev.quorate.manager.host.MemberFailure.Cause.CORRUPT) {
-                    setAside(host, "corrupt");
+                    quarantine(host, "corrupt");
                 }
                 return facts;
             }
@@ -117,8 +117,8 @@ final class HostBugs {
             }
 
             @Override
-            public Optional<Path> setAside(HostSpec host, String reason) throws IOException {
-                return super.setAside(before(host), reason);
+            public Optional<Path> quarantine(HostSpec host, String reason) throws IOException {
+                return super.quarantine(before(host), reason);
             }
         };
     }

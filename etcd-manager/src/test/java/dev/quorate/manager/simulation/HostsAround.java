@@ -29,7 +29,7 @@ class HostsAround implements Host {
     }
 
     @Override
-    public void start(HostSpec host, StartOrder order) throws IOException, InterruptedException {
+    public void start(HostSpec host, LaunchSpec order) throws IOException, InterruptedException {
         sound.start(host, order);
     }
 
@@ -39,8 +39,8 @@ class HostsAround implements Host {
     }
 
     @Override
-    public Optional<Path> setAside(HostSpec host, String reason) throws IOException {
-        return sound.setAside(host, reason);
+    public Optional<Path> quarantine(HostSpec host, String reason) throws IOException {
+        return sound.quarantine(host, reason);
     }
 
     @Override

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd;
-import dev.quorate.manager.plan.PlanStep.StartMember;
+import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.simulation.Fault.Kind;
-import dev.quorate.manager.spec.EtcdVersion;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.JournalEntry.Type;
 
 import org.junit.jupiter.api.Test;

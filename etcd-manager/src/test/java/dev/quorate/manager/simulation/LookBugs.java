@@ -1,12 +1,12 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.MemberList.EtcdMember;
-import dev.quorate.manager.etcd.Probe;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Duration;
 import java.util.List;
@@ -30,10 +30,11 @@ final class LookBugs {
     /// Who runs and does not serve says what another has said.
     private static Etcd countingTheSilent(World world, Etcd sound, BooleanSupplier when) {
         return new EtcdAround(sound) {
-            private Optional<Probe.Status> heard = Optional.empty();
+            private Optional<EndpointProbe.Status> heard = Optional.empty();
 
             @Override
-            public Probe probe(Endpoint endpoint, Duration deadline) throws InterruptedException {
+            public EndpointProbe probe(Endpoint endpoint, Duration deadline)
+                    throws InterruptedException {
                 var probe = super.probe(endpoint, deadline);
                 if (probe.linearizable()) {
                     heard = probe.status();
@@ -68,7 +69,8 @@ final class LookBugs {
     static Etcd readsWithoutTheQuorum(World world, Program program, Etcd sound) {
         return new EtcdAround(sound) {
             @Override
-            public Probe probe(Endpoint endpoint, Duration deadline) throws InterruptedException {
+            public EndpointProbe probe(Endpoint endpoint, Duration deadline)
+                    throws InterruptedException {
                 var probe = super.probe(endpoint, deadline);
                 return answering(
                         probe,
@@ -138,35 +140,40 @@ final class LookBugs {
     }
 
     /// Whose members say something else of themselves.
-    private static Etcd misheard(Etcd sound, UnaryOperator<Probe.Status> wrongly) {
+    private static Etcd misheard(Etcd sound, UnaryOperator<EndpointProbe.Status> wrongly) {
         return new EtcdAround(sound) {
             @Override
-            public Probe probe(Endpoint endpoint, Duration deadline) throws InterruptedException {
+            public EndpointProbe probe(Endpoint endpoint, Duration deadline)
+                    throws InterruptedException {
                 var probe = super.probe(endpoint, deadline);
                 return answering(probe, probe.status().map(wrongly), probe.linearizable());
             }
         };
     }
 
-    private static Probe answering(
-            Probe probe, Optional<Probe.Status> status, boolean linearizable) {
-        return new Probe(
+    private static EndpointProbe answering(
+            EndpointProbe probe, Optional<EndpointProbe.Status> status, boolean linearizable) {
+        return new EndpointProbe(
                 status, linearizable, probe.serializable(), probe.alarms(), probe.problem());
     }
 
-    private static List<String> ownErrors(Probe.Status said) {
+    private static List<String> ownErrors(EndpointProbe.Status said) {
         var own = "memberID:%s ".formatted(Long.toUnsignedString(said.member().value()));
         return said.errors().stream().filter(error -> error.startsWith(own)).toList();
     }
 
-    private static Probe.Status as(Probe.Status said, long member) {
+    private static EndpointProbe.Status as(EndpointProbe.Status said, long member) {
         return telling(
                 said, said.clusterId(), new MemberId(member), said.appliedIndex(), said.errors());
     }
 
-    private static Probe.Status telling(
-            Probe.Status said, long cluster, MemberId member, long index, List<String> errors) {
-        return new Probe.Status(
+    private static EndpointProbe.Status telling(
+            EndpointProbe.Status said,
+            long cluster,
+            MemberId member,
+            long index,
+            List<String> errors) {
+        return new EndpointProbe.Status(
                 cluster,
                 member,
                 said.leader(),
@@ -196,7 +203,7 @@ final class LookBugs {
                 list.members().stream().map(wrongly).toList());
     }
 
-    private static Probe.Status far(Probe.Status said) {
+    private static EndpointProbe.Status far(EndpointProbe.Status said) {
         return said.learner()
                 ? telling(said, said.clusterId(), said.member(), Long.MAX_VALUE / 2, said.errors())
                 : said;

@@ -8,7 +8,7 @@ import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.host.MemberFailure.Cause;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.MemberId;
 
 import org.jspecify.annotations.Nullable;
 

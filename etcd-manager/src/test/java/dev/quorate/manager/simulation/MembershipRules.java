@@ -2,8 +2,8 @@ package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.etcd.Etcd.MembershipChange;
 import dev.quorate.manager.host.IdentityRecord;
-import dev.quorate.manager.plan.Intent;
-import dev.quorate.manager.plan.PlanStep;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.simulation.Entry.Change;
 
 import java.time.Duration;

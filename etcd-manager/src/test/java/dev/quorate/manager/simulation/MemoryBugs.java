@@ -1,9 +1,9 @@
 package dev.quorate.manager.simulation;
 
-import dev.quorate.manager.plan.PlanStep;
-import dev.quorate.manager.plan.Vigil.Orders;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.plan.model.RemediationState.Suspensions;
+import dev.quorate.manager.state.ClusterState;
 import dev.quorate.manager.state.JournalEntry;
-import dev.quorate.manager.state.Records;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -15,11 +15,11 @@ import java.util.Map;
 final class MemoryBugs {
     private MemoryBugs() {}
 
-    static Records announcesAfterwards(World world, Program program, Records sound) {
+    static ClusterState announcesAfterwards(World world, Program program, ClusterState sound) {
         return RecordsAround.appending(sound, entry -> entry.type() != JournalEntry.Type.INTENT);
     }
 
-    static Records forgetsWhatItReplaced(World world, Program program, Records sound) {
+    static ClusterState forgetsWhatItReplaced(World world, Program program, ClusterState sound) {
         return RecordsAround.reading(
                 sound,
                 entry ->
@@ -28,7 +28,7 @@ final class MemoryBugs {
                                 : entry);
     }
 
-    static Records forgetsWhatItRestarted(World world, Program program, Records sound) {
+    static ClusterState forgetsWhatItRestarted(World world, Program program, ClusterState sound) {
         return RecordsAround.reading(
                 sound,
                 entry ->
@@ -38,7 +38,7 @@ final class MemoryBugs {
     }
 
     /// So it takes the number in the file for what was asked for.
-    static Records forgetsWhatWasAskedFor(World world, Program program, Records sound) {
+    static ClusterState forgetsWhatWasAskedFor(World world, Program program, ClusterState sound) {
         return RecordsAround.reading(
                 sound,
                 entry -> {
@@ -48,20 +48,20 @@ final class MemoryBugs {
                 });
     }
 
-    static Records heedsNoPause(World world, Program program, Records sound) {
+    static ClusterState heedsNoPause(World world, Program program, ClusterState sound) {
         return new RecordsAround(sound) {
             @Override
-            public Orders orders() {
-                return Orders.NONE;
+            public Suspensions orders() {
+                return Suspensions.NONE;
             }
         };
     }
 
-    static Records heedsNoMaintenance(World world, Program program, Records sound) {
+    static ClusterState heedsNoMaintenance(World world, Program program, ClusterState sound) {
         return new RecordsAround(sound) {
             @Override
-            public Orders orders() throws IOException {
-                return new Orders(sound.orders().pause(), Map.of());
+            public Suspensions orders() throws IOException {
+                return new Suspensions(sound.orders().pause(), Map.of());
             }
         };
     }

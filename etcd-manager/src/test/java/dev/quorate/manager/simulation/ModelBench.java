@@ -7,8 +7,8 @@ import dev.quorate.manager.simulation.Entry.Change;
 import dev.quorate.manager.simulation.Look.Seat;
 import dev.quorate.manager.simulation.Move.Mode;
 import dev.quorate.manager.spec.ClusterSpec.ReplacementSettings;
-import dev.quorate.manager.spec.EtcdVersion;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Duration;
 import java.util.ArrayList;

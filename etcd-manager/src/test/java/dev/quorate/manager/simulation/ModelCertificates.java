@@ -1,8 +1,8 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.certs.AlternativeName;
+import dev.quorate.certs.KeyPairDirectory;
 import dev.quorate.certs.MemberFiles;
-import dev.quorate.certs.PairDirectory;
 import dev.quorate.manager.apply.MemberCertificates;
 
 import java.io.IOException;
@@ -15,8 +15,8 @@ import java.util.List;
 record ModelCertificates(Program program) implements MemberCertificates {
     private static final MemberFiles FILES =
             new MemberFiles(
-                    new PairDirectory(Path.of("/var/lib/sim/peer")),
-                    new PairDirectory(Path.of("/var/lib/sim/server")));
+                    new KeyPairDirectory(Path.of("/var/lib/sim/peer")),
+                    new KeyPairDirectory(Path.of("/var/lib/sim/server")));
 
     @Override
     public void issue(String member, List<AlternativeName> names, Duration validity, Instant now)

@@ -1,16 +1,16 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.EtcdException.Kind;
-import dev.quorate.manager.etcd.HashSample;
+import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.MemberList.EtcdMember;
-import dev.quorate.manager.etcd.Probe;
 import dev.quorate.manager.simulation.World.Mishap;
 import dev.quorate.manager.simulation.World.Raised;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.io.OutputStream;
 import java.time.Duration;
@@ -30,23 +30,25 @@ final class ModelEtcd implements Etcd {
     }
 
     @Override
-    public Probe probe(Endpoint endpoint, Duration deadline) {
+    public EndpointProbe probe(Endpoint endpoint, Duration deadline) {
         program.enter();
         var machine = world.machineAt(endpoint);
         var member = answering(machine, deadline, true);
         if (member.isEmpty()) {
             return stranger(machine, deadline)
                     .map(other -> other.probe(world.version().toString()))
-                    .orElse(new Probe(Optional.empty(), false, false, List.of(), "no answer"));
+                    .orElse(
+                            new EndpointProbe(
+                                    Optional.empty(), false, false, List.of(), "no answer"));
         }
         world.ensemble().settle();
         var data = member.get().data();
         var linearizable = world.ensemble().serves(member.get());
         program.spend(linearizable ? answer(machine) : deadline);
         var size = world.dbBytes();
-        return new Probe(
+        return new EndpointProbe(
                 Optional.of(
-                        new Probe.Status(
+                        new EndpointProbe.Status(
                                 data.clusterId(),
                                 new MemberId(member.get().id()),
                                 member.get().leader().map(MemberId::new),
@@ -207,7 +209,7 @@ final class ModelEtcd implements Etcd {
     }
 
     @Override
-    public HashSample hash(Endpoint endpoint, long revision, Duration deadline)
+    public MemberHash hash(Endpoint endpoint, long revision, Duration deadline)
             throws EtcdException {
         throw new EtcdException(Kind.UNSUPPORTED, "the model hashes nothing");
     }

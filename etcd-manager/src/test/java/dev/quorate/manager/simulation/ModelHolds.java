@@ -2,7 +2,7 @@ package dev.quorate.manager.simulation;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.state.Holds;
+import dev.quorate.manager.state.LockManager;
 
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +15,7 @@ import java.util.Set;
 
 /// Who may act, among the programs of the manager's machine: free at once when the holder is dead,
 /// and after three seconds of silence when it is frozen.
-record ModelHolds(World world, Program program, Cabinet cabinet) implements Holds {
+record ModelHolds(World world, Program program, Cabinet cabinet) implements LockManager {
     private static final Duration LISTENING = Duration.ofMillis(1_200);
     private static final Duration LOOK_AGAIN = Duration.ofMillis(100);
     private static final Duration YIELD_MAX = Duration.ofSeconds(40);
@@ -44,39 +44,40 @@ record ModelHolds(World world, Program program, Cabinet cabinet) implements Hold
     private record Tenant(Program program, Holder holder, boolean released) {}
 
     @Override
-    public Hold take(Role role, String what, String person) throws IOException {
+    public HeldLock take(Role role, String what, String person) throws IOException {
         return take(role, what, person, false);
     }
 
     @Override
-    public Hold takeYielding(Role role, String what, String person) throws IOException {
+    public HeldLock takeYielding(Role role, String what, String person) throws IOException {
         return take(role, what, person, true);
     }
 
     // The very same tenant: another of the same holder is another.
     @SuppressWarnings("ReferenceEquality")
-    private Hold take(Role role, String what, String person, boolean yields) throws IOException {
+    private HeldLock take(Role role, String what, String person, boolean yields)
+            throws IOException {
         var slot = cabinet.slot(role);
         program.enter();
         var current = slot.tenant;
         var beat = current == null ? 0 : current.program().beatenAt();
         if (current != null && !current.released() && !current.program().dead()) {
             if (world.now() - beat <= SILENCE_MAX.toNanos()) {
-                throw Holds.busy(current.holder());
+                throw LockManager.busy(current.holder());
             }
             program.sleep(LISTENING.toNanos());
             program.enter();
             if (current.program().beatenAt() != beat || slot.tenant != current) {
-                throw Holds.busy(current.holder());
+                throw LockManager.busy(current.holder());
             }
         }
         try {
-            return program.<Hold, IOException>effect(
+            return program.<HeldLock, IOException>effect(
                     "take " + role,
                     () -> {
                         var now = slot.tenant;
                         if (now != null && now != current) {
-                            throw Holds.busy(now.holder());
+                            throw LockManager.busy(now.holder());
                         }
                         var mine = self(what, person, yields, ++slot.epoch);
                         slot.tenant = new Tenant(program, mine, false);
@@ -103,7 +104,8 @@ record ModelHolds(World world, Program program, Cabinet cabinet) implements Hold
     }
 
     @Override
-    public Hold claim(Role role, String what, String person, Duration patience) throws IOException {
+    public HeldLock claim(Role role, String what, String person, Duration patience)
+            throws IOException {
         var slot = cabinet.slot(role);
         var begun = world.now();
         while (true) {
@@ -144,7 +146,7 @@ record ModelHolds(World world, Program program, Cabinet cabinet) implements Hold
                 .map(Tenant::holder);
     }
 
-    private final class ModelHold implements Hold {
+    private final class ModelHold implements HeldLock {
         private final Slot slot;
         private final Holder mine;
 
@@ -162,7 +164,7 @@ record ModelHolds(World world, Program program, Cabinet cabinet) implements Hold
         public void check() {
             program.enter();
             if (slot.epoch != mine.epoch()) {
-                throw Holds.overtaken();
+                throw LockManager.overtaken();
             }
         }
 

@@ -1,5 +1,6 @@
 package dev.quorate.manager.simulation;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.host.Host;
@@ -54,7 +55,7 @@ final class ModelHosts implements Host {
                             if (occupied(machine, identity)) {
                                 throw new OperatorException(
                                         Failure.REFUSED,
-                                        "HOST_OCCUPIED",
+                                        ErrorCode.HOST_OCCUPIED,
                                         "there is a member on " + host.name(),
                                         "the record is as it was",
                                         "look at it");
@@ -100,7 +101,7 @@ final class ModelHosts implements Host {
     }
 
     @Override
-    public void start(HostSpec host, StartOrder order) throws IOException {
+    public void start(HostSpec host, LaunchSpec order) throws IOException {
         var _ =
                 effect(
                         "start %s on %s".formatted(order.identity().member(), host.name()),
@@ -115,11 +116,11 @@ final class ModelHosts implements Host {
     }
 
     /// `start-guard.sh`
-    private void guard(Machine machine, StartOrder order) {
+    private void guard(Machine machine, LaunchSpec order) {
         var wanted = order.identity();
         var found = machine.record();
         if (found.isEmpty()) {
-            throw refused("RECORD_MISSING", machine);
+            throw refused(ErrorCode.RECORD_MISSING, machine);
         }
         var record = found.get();
         if (!record.managerUid().equals(wanted.managerUid())
@@ -128,22 +129,22 @@ final class ModelHosts implements Host {
                 || !record.member().equals(wanted.member())
                 || (wanted.memberId().isPresent()
                         && !record.memberId().equals(wanted.memberId()))) {
-            throw refused("RECORD_MISMATCH", machine);
+            throw refused(ErrorCode.RECORD_MISMATCH, machine);
         }
         switch (record.state()) {
             case PERMITTED -> {
                 if (machine.data().isPresent()) {
-                    throw refused("DATA_PRESENT", machine);
+                    throw refused(ErrorCode.DATA_PRESENT, machine);
                 }
             }
             case PLACED -> {
                 if (machine.data().isEmpty()) {
-                    throw refused("DATA_NOT_PLACED", machine);
+                    throw refused(ErrorCode.DATA_NOT_PLACED, machine);
                 }
             }
             case STARTED, JOINED -> {
                 if (machine.data().isEmpty()) {
-                    throw refused("DATA_LOST", machine);
+                    throw refused(ErrorCode.DATA_LOST, machine);
                 }
             }
         }
@@ -168,7 +169,7 @@ final class ModelHosts implements Host {
                 record.writtenAt());
     }
 
-    private static OperatorException refused(String code, Machine machine) {
+    private static OperatorException refused(ErrorCode code, Machine machine) {
         return new OperatorException(
                 Failure.REFUSED,
                 code,
@@ -193,7 +194,7 @@ final class ModelHosts implements Host {
     }
 
     @Override
-    public Optional<Path> setAside(HostSpec host, String reason) throws IOException {
+    public Optional<Path> quarantine(HostSpec host, String reason) throws IOException {
         return effect(
                 "set %s aside".formatted(host.name()),
                 host,
@@ -201,7 +202,7 @@ final class ModelHosts implements Host {
                     if (machine.process().isPresent()) {
                         throw new OperatorException(
                                 Failure.REFUSED,
-                                "DATA_IN_USE",
+                                ErrorCode.DATA_IN_USE,
                                 "etcd runs on " + host.name(),
                                 "nothing was moved",
                                 "stop it first");

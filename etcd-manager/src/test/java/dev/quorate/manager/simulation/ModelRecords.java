@@ -1,16 +1,16 @@
 package dev.quorate.manager.simulation;
 
-import dev.quorate.manager.plan.Ailment;
-import dev.quorate.manager.plan.Vigil.Orders;
-import dev.quorate.manager.spec.MemberId;
-import dev.quorate.manager.state.Chronicle;
+import dev.quorate.manager.plan.model.MemberCondition;
+import dev.quorate.manager.plan.model.RemediationState.Suspensions;
+import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord;
-import dev.quorate.manager.state.Holds;
+import dev.quorate.manager.state.ClusterState;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.JournalEntry;
-import dev.quorate.manager.state.Records;
-import dev.quorate.manager.state.WatchNote;
+import dev.quorate.manager.state.LockManager;
+import dev.quorate.manager.state.ReconcileStatus;
+import dev.quorate.manager.state.file.EventLog;
 
 import java.io.IOException;
 import java.util.List;
@@ -20,7 +20,7 @@ import java.util.Optional;
 /// The manager's records as one program reads and writes them.
 ///
 /// @param cabinet what all programs share
-record ModelRecords(World world, Program program, Cabinet cabinet) implements Records {
+record ModelRecords(World world, Program program, Cabinet cabinet) implements ClusterState {
     @Override
     public String name() {
         return cabinet.spec().name();
@@ -57,7 +57,7 @@ record ModelRecords(World world, Program program, Cabinet cabinet) implements Re
     @Override
     public Journal journal() {
         return new Journal(
-                new Journal.Pages() {
+                new Journal.JournalStorage() {
                     @Override
                     public List<Operation> operations() {
                         program.enter();
@@ -86,7 +86,7 @@ record ModelRecords(World world, Program program, Cabinet cabinet) implements Re
     }
 
     @Override
-    public Holds holds() {
+    public LockManager locks() {
         return new ModelHolds(world, program, cabinet);
     }
 
@@ -101,28 +101,28 @@ record ModelRecords(World world, Program program, Cabinet cabinet) implements Re
     }
 
     @Override
-    public Orders orders() {
+    public Suspensions orders() {
         program.enter();
         return cabinet.orders();
     }
 
     @Override
-    public Map<MemberId, Ailment> ailments() {
+    public Map<MemberId, MemberCondition> ailments() {
         return cabinet.ailments();
     }
 
     @Override
-    public void writeAilments(Map<MemberId, Ailment> ailments) throws IOException {
+    public void writeAilments(Map<MemberId, MemberCondition> ailments) throws IOException {
         write("ailments", () -> cabinet.writeAilments(ailments));
     }
 
     @Override
-    public Optional<WatchNote> watchNote() {
+    public Optional<ReconcileStatus> watchNote() {
         return Optional.ofNullable(cabinet.note());
     }
 
     @Override
-    public void write(WatchNote note) throws IOException {
+    public void write(ReconcileStatus note) throws IOException {
         write(
                 "note",
                 () -> {
@@ -137,13 +137,13 @@ record ModelRecords(World world, Program program, Cabinet cabinet) implements Re
     }
 
     @Override
-    public void enter(Chronicle.Entry entry) throws IOException {
+    public void enter(EventLog.Entry entry) throws IOException {
         write("decision", () -> cabinet.enter(entry));
     }
 
     /// No note is ever damaged here.
     @Override
-    public List<Chronicle.Entry> lasting() {
+    public List<EventLog.Entry> lasting() {
         return List.of();
     }
 }

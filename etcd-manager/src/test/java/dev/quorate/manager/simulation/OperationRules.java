@@ -1,10 +1,10 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.host.IdentityRecord;
-import dev.quorate.manager.plan.Intent;
-import dev.quorate.manager.plan.PlanStep;
-import dev.quorate.manager.state.Holds.Role;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.state.JournalEntry;
+import dev.quorate.manager.state.LockManager.Role;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -93,7 +93,7 @@ final class OperationRules {
         return switch (step) {
             case PlanStep.StartMember start -> carrier(start.host(), start.member());
             case PlanStep.StopMember stop -> carrier(stop.host(), stop.member());
-            case PlanStep.SetAside aside -> carrier(aside.host(), aside.member());
+            case PlanStep.QuarantineData aside -> carrier(aside.host(), aside.member());
             case PlanStep.RemoveMember remove ->
                     world.machines().stream()
                             .filter(at ->
@@ -102,10 +102,10 @@ final class OperationRules {
                                             .filter(remove.id()::equals)
                                             .isPresent())
                             .findFirst();
-            case PlanStep.PermitMember _,
-                    PlanStep.PermitRestored _,
-                    PlanStep.PlaceData _,
-                    PlanStep.LatchMember _,
+            case PlanStep.PrepareHost _,
+                    PlanStep.PrepareHostForRestore _,
+                    PlanStep.InstallRestoredData _,
+                    PlanStep.RecordMemberId _,
                     PlanStep.AddLearner _,
                     PlanStep.PromoteLearner _,
                     PlanStep.MoveLeader _ ->
@@ -151,7 +151,7 @@ final class OperationRules {
         switch (entry.type()) {
             case OPENED -> {
                 var intent = entry.intent().orElseThrow();
-                if (program.name().startsWith("daemon") && !(intent instanceof Intent.Heal)) {
+                if (program.name().startsWith("daemon") && !(intent instanceof Intent.Repair)) {
                     throw new Violation(
                             "I-O4 nothing is founded unasked",
                             "%s opens %s".formatted(program.name(), intent));
@@ -176,7 +176,7 @@ final class OperationRules {
             case DONE, FAILED, CLOSED -> pending.remove(program);
         }
         if (!entry.voters().isEmpty()
-                && intents.get(operation) instanceof Intent.Converge
+                && intents.get(operation) instanceof Intent.Reconcile
                 && !Objects.equals(targets.get(operation), entry.voters().size())) {
             throw new Violation(
                     "I-Q9 an operation keeps its own number",
@@ -244,6 +244,6 @@ final class OperationRules {
     }
 
     boolean healing(Program program) {
-        return intent(program).filter(Intent.Heal.class::isInstance).isPresent();
+        return intent(program).filter(Intent.Repair.class::isInstance).isPresent();
     }
 }

@@ -3,7 +3,7 @@ package dev.quorate.manager.simulation;
 import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
 import dev.quorate.manager.etcd.Etcd.MembershipChange;
 import dev.quorate.manager.host.IdentityRecord;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Duration;
 import java.util.List;

@@ -2,13 +2,13 @@ package dev.quorate.manager.simulation;
 
 import dev.quorate.OperatorException;
 import dev.quorate.manager.control.Cluster.Request;
+import dev.quorate.manager.control.ClusterContext;
 import dev.quorate.manager.control.OperationListener;
-import dev.quorate.manager.control.Works;
-import dev.quorate.manager.plan.Intent;
+import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord;
-import dev.quorate.manager.state.Holds.Role;
+import dev.quorate.manager.state.LockManager.Role;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -21,7 +21,7 @@ import java.util.function.UnaryOperator;
 record Person(
         World world,
         Program program,
-        Works works,
+        ClusterContext works,
         EtcdBinaries binaries,
         Intent intent,
         UnaryOperator<ClusterSpec> change)
@@ -31,7 +31,7 @@ record Person(
     @Override
     public void play() throws InterruptedException {
         var what = intent.getClass().getSimpleName().toLowerCase(java.util.Locale.ROOT);
-        try (var hold = works.records().holds().claim(Role.OPERATION, what, "ann", Duration.ZERO)) {
+        try (var hold = works.records().locks().claim(Role.OPERATION, what, "ann", Duration.ZERO)) {
             world.tell("%s takes the cluster", program.name());
             world.cabinet().write(program, change.apply(world.cabinet().spec()));
             var report =
@@ -47,7 +47,7 @@ record Person(
             world.tell("%s: %s", program.name(), report.result());
         } catch (OperatorException refused) {
             world.tell("%s: %s: %s", program.name(), refused.code(), refused.problem());
-            world.refused(refused.code());
+            world.refused(refused.code().name());
         } catch (IOException problem) {
             world.tell("%s: %s", program.name(), String.valueOf(problem.getMessage()));
         }

@@ -1,7 +1,7 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.etcd.MemberList;
-import dev.quorate.manager.observe.SideBySide;
+import dev.quorate.manager.observe.FanOut;
 
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +16,7 @@ import java.util.function.Function;
 
 /// A process on the manager's machine: a daemon, or a command. It is ended or frozen at any call of
 /// a port, before or after the call's effect.
-final class Program implements SideBySide {
+final class Program implements FanOut {
     private final World world;
     private final String name;
     private final long pid;

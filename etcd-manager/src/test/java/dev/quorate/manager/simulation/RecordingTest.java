@@ -2,7 +2,7 @@ package dev.quorate.manager.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.spec.EtcdVersion;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

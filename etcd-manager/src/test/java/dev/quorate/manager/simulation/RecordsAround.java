@@ -1,16 +1,16 @@
 package dev.quorate.manager.simulation;
 
-import dev.quorate.manager.plan.Ailment;
-import dev.quorate.manager.plan.Vigil.Orders;
-import dev.quorate.manager.spec.MemberId;
-import dev.quorate.manager.state.Chronicle;
+import dev.quorate.manager.plan.model.MemberCondition;
+import dev.quorate.manager.plan.model.RemediationState.Suspensions;
+import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord;
-import dev.quorate.manager.state.Holds;
+import dev.quorate.manager.state.ClusterState;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.JournalEntry;
-import dev.quorate.manager.state.Records;
-import dev.quorate.manager.state.WatchNote;
+import dev.quorate.manager.state.LockManager;
+import dev.quorate.manager.state.ReconcileStatus;
+import dev.quorate.manager.state.file.EventLog;
 
 import java.io.IOException;
 import java.util.List;
@@ -20,31 +20,33 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /// Hands every call on; a planted bug changes one.
-class RecordsAround implements Records {
-    private final Records sound;
+class RecordsAround implements ClusterState {
+    private final ClusterState sound;
 
-    RecordsAround(Records sound) {
+    RecordsAround(ClusterState sound) {
         this.sound = sound;
     }
 
     /// Records whose journal is read wrongly.
-    static Records reading(Records sound, UnaryOperator<JournalEntry> wrongly) {
+    static ClusterState reading(ClusterState sound, UnaryOperator<JournalEntry> wrongly) {
         return journalling(sound, wrongly, _ -> true);
     }
 
     /// Records whose journal gets some entries only.
-    static Records appending(Records sound, Predicate<JournalEntry> written) {
+    static ClusterState appending(ClusterState sound, Predicate<JournalEntry> written) {
         return journalling(sound, same -> same, written);
     }
 
-    private static Records journalling(
-            Records sound, UnaryOperator<JournalEntry> wrongly, Predicate<JournalEntry> written) {
+    private static ClusterState journalling(
+            ClusterState sound,
+            UnaryOperator<JournalEntry> wrongly,
+            Predicate<JournalEntry> written) {
         return new RecordsAround(sound) {
             @Override
             public Journal journal() throws IOException {
                 var pages = sound.journal().pages();
                 return new Journal(
-                        new Journal.Pages() {
+                        new Journal.JournalStorage() {
                             @Override
                             public List<Operation> operations() throws IOException {
                                 return pages.operations().stream()
@@ -100,8 +102,8 @@ class RecordsAround implements Records {
     }
 
     @Override
-    public Holds holds() throws IOException {
-        return sound.holds();
+    public LockManager locks() throws IOException {
+        return sound.locks();
     }
 
     @Override
@@ -115,37 +117,37 @@ class RecordsAround implements Records {
     }
 
     @Override
-    public Orders orders() throws IOException {
+    public Suspensions orders() throws IOException {
         return sound.orders();
     }
 
     @Override
-    public Map<MemberId, Ailment> ailments() throws IOException {
+    public Map<MemberId, MemberCondition> ailments() throws IOException {
         return sound.ailments();
     }
 
     @Override
-    public void writeAilments(Map<MemberId, Ailment> ailments) throws IOException {
+    public void writeAilments(Map<MemberId, MemberCondition> ailments) throws IOException {
         sound.writeAilments(ailments);
     }
 
     @Override
-    public Optional<WatchNote> watchNote() throws IOException {
+    public Optional<ReconcileStatus> watchNote() throws IOException {
         return sound.watchNote();
     }
 
     @Override
-    public void write(WatchNote note) throws IOException {
+    public void write(ReconcileStatus note) throws IOException {
         sound.write(note);
     }
 
     @Override
-    public void enter(Chronicle.Entry entry) throws IOException {
+    public void enter(EventLog.Entry entry) throws IOException {
         sound.enter(entry);
     }
 
     @Override
-    public List<Chronicle.Entry> lasting() throws IOException {
+    public List<EventLog.Entry> lasting() throws IOException {
         return sound.lasting();
     }
 }

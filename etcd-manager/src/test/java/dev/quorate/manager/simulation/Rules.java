@@ -1,7 +1,7 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.simulation.Entry.Change;
-import dev.quorate.manager.spec.EtcdVersion;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.time.Duration;
 import java.util.Collection;

@@ -2,7 +2,7 @@ package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.ReplacementSettings;
-import dev.quorate.manager.spec.SpecReader;
+import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.state.ClusterRecord;
 
 import java.io.IOException;
@@ -82,7 +82,7 @@ record Scenario(
                 "uid-1",
                 INCARNATION,
                 now,
-                founded ? ClusterRecord.State.ACTIVE : ClusterRecord.State.FOUNDING,
+                founded ? ClusterRecord.State.ACTIVE : ClusterRecord.State.BOOTSTRAPPING,
                 "");
     }
 

@@ -2,20 +2,20 @@ package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.apply.MemberFlags;
-import dev.quorate.manager.control.Works;
+import dev.quorate.manager.control.ClusterContext;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.IdentityRecord;
-import dev.quorate.manager.plan.Intent;
-import dev.quorate.manager.plan.Intent.Placement;
-import dev.quorate.manager.release.Binary;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.release.EtcdBinaries;
-import dev.quorate.manager.release.Origin;
+import dev.quorate.manager.release.EtcdBinary;
+import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.release.Sha256;
 import dev.quorate.manager.simulation.Entry.Change;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.EtcdVersion;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.JournalEntry;
 
@@ -114,13 +114,13 @@ final class Simulation implements AutoCloseable {
         return List.copyOf(daemons);
     }
 
-    Works works(Program program) {
+    ClusterContext works(Program program) {
         Etcd etcd = flaws.etcd(world, program, new ModelEtcd(world, program));
         Host hosts = flaws.hosts(world, program, new ModelHosts(world, program));
         MemberCertificates certificates = new ModelCertificates(program);
-        return new Works(
+        return new ClusterContext(
                 flaws.records(world, program, new ModelRecords(world, program, world.cabinet())),
-                new Works.Subject() {
+                new ClusterContext.Subject() {
                     @Override
                     public ClusterSpec spec() {
                         program.enter();
@@ -144,12 +144,12 @@ final class Simulation implements AutoCloseable {
     }
 
     private static EtcdBinaries standIns(EtcdVersion version) {
-        var digests = new HashMap<Binary, Sha256>();
-        for (var binary : Binary.values()) {
+        var digests = new HashMap<EtcdBinary, Sha256>();
+        for (var binary : EtcdBinary.values()) {
             digests.put(binary, new Sha256("0".repeat(64)));
         }
         return new EtcdBinaries(
-                version, Path.of("/var/lib/sim/bin"), Origin.CONFIGURED, "", digests);
+                version, Path.of("/var/lib/sim/bin"), ReleaseOrigin.CONFIGURED, "", digests);
     }
 
     /// Somebody types a command.
@@ -272,7 +272,7 @@ final class Simulation implements AutoCloseable {
                     JournalEntry.Type.DONE,
                     Optional.empty(),
                     Optional.of(
-                            new dev.quorate.manager.plan.PlanStep.LatchMember(
+                            new dev.quorate.manager.plan.model.PlanStep.RecordMemberId(
                                     machine.name(),
                                     memberName(machine.index() + 1),
                                     new MemberId(idOf(machine)),
@@ -285,7 +285,7 @@ final class Simulation implements AutoCloseable {
             String id,
             JournalEntry.Type type,
             Optional<Intent> intent,
-            Optional<dev.quorate.manager.plan.PlanStep> step) {
+            Optional<dev.quorate.manager.plan.model.PlanStep> step) {
         world.cabinet()
                 .append(
                         id,

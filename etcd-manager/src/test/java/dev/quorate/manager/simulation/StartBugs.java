@@ -22,7 +22,7 @@ final class StartBugs {
                             argument.startsWith("--initial-cluster-state=")
                                     ? "--initial-cluster-state=new"
                                     : argument);
-                    return new Host.StartOrder(
+                    return new Host.LaunchSpec(
                             order.binary(), order.binarySha256(), arguments, order.identity());
                 });
     }
@@ -35,7 +35,7 @@ final class StartBugs {
             }
 
             @Override
-            public void start(HostSpec host, StartOrder order)
+            public void start(HostSpec host, LaunchSpec order)
                     throws IOException, InterruptedException {
                 var machine = world.machine(host);
                 if (machine.process().isEmpty()
@@ -56,7 +56,7 @@ final class StartBugs {
             }
 
             @Override
-            public void start(HostSpec host, StartOrder order) throws IOException {
+            public void start(HostSpec host, LaunchSpec order) throws IOException {
                 program.enter();
                 var machine = world.machine(host);
                 if (machine.up() && machine.process().isEmpty()) {
@@ -82,7 +82,7 @@ final class StartBugs {
             }
 
             @Override
-            public void start(HostSpec host, StartOrder order)
+            public void start(HostSpec host, LaunchSpec order)
                     throws IOException, InterruptedException {
                 var machine = world.machine(host);
                 if (machine.process().isEmpty() && machine.data().isPresent()) {
@@ -125,7 +125,7 @@ final class StartBugs {
                 record.writtenAt());
     }
 
-    private static Host.StartOrder joining(World world, Host.StartOrder order) {
+    private static Host.LaunchSpec joining(World world, Host.LaunchSpec order) {
         if (world.config().peers().isEmpty()
                 || order.arguments().stream()
                         .anyMatch(flag -> flag.startsWith("--initial-cluster="))) {
@@ -139,14 +139,14 @@ final class StartBugs {
                                 world.config().peers().stream()
                                         .map(peer -> peer.name() + "=" + peer.peerUrl())
                                         .toList()));
-        return new Host.StartOrder(
+        return new Host.LaunchSpec(
                 order.binary(), order.binarySha256(), arguments, order.identity());
     }
 
-    private static Host starting(Host sound, UnaryOperator<Host.StartOrder> wrongly) {
+    private static Host starting(Host sound, UnaryOperator<Host.LaunchSpec> wrongly) {
         return new HostsAround(sound) {
             @Override
-            public void start(HostSpec host, StartOrder order)
+            public void start(HostSpec host, LaunchSpec order)
                     throws IOException, InterruptedException {
                 super.start(host, wrongly.apply(order));
             }

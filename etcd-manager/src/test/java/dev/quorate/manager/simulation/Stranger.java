@@ -1,9 +1,9 @@
 package dev.quorate.manager.simulation;
 
+import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.MemberList.EtcdMember;
-import dev.quorate.manager.etcd.Probe;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.List;
 import java.util.Optional;
@@ -30,10 +30,10 @@ record Stranger(Machine machine, long clusterId, boolean ours, long since) {
         return new MemberId(Start.idOf("stranger on " + machine.name()));
     }
 
-    Probe probe(String version) {
-        return new Probe(
+    EndpointProbe probe(String version) {
+        return new EndpointProbe(
                 Optional.of(
-                        new Probe.Status(
+                        new EndpointProbe.Status(
                                 clusterId,
                                 id(),
                                 ours ? Optional.empty() : Optional.of(id()),

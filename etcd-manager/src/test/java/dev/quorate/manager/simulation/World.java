@@ -2,9 +2,9 @@ package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.simulation.Entry.Change;
-import dev.quorate.manager.spec.EtcdVersion;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
 
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package dev.quorate.manager.simulation;
 
-import dev.quorate.manager.spec.EtcdVersion;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.time.Duration;
 import java.util.Collection;

@@ -2,6 +2,8 @@ package dev.quorate.manager.spec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.spec.codec.SpecText;
+
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 

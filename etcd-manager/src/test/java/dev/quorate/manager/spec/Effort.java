@@ -10,14 +10,14 @@ import java.util.function.Supplier;
 
 /// What a call costs this thread. Unlike the time on the clock, it does not depend on what else the
 /// machine does. Only the memory is bounded: how fast a processor is differs from one to the next.
-record Effort(Duration processorTime, long allocatedBytes) {
+public record Effort(Duration processorTime, long allocatedBytes) {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     private static final long ALLOCATED_BYTES_MAX = 256L << 20;
 
     /// Nearly all calls take less, and hundreds of lines would hide the others.
     private static final Duration TOLD_FROM = Duration.ofMillis(100);
 
-    static <T> T small(Supplier<T> call) {
+    public static <T> T small(Supplier<T> call) {
         var id = Thread.currentThread().threadId();
         var timeBefore = THREADS.getCurrentThreadCpuTime();
         var bytesBefore = THREADS.getThreadAllocatedBytes(id);

@@ -1,9 +1,9 @@
 package dev.quorate.restore.drill;
 
-import dev.quorate.backup.archive.Drill;
-import dev.quorate.manager.state.ClusterHome;
-import dev.quorate.manager.state.DurableFile;
+import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.manager.state.JsonFormat;
+import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.manager.state.file.FileClusterState;
 
 import tools.jackson.core.JacksonException;
 
@@ -38,7 +38,7 @@ public record LatestDrill(
         passedAt = problem.isEmpty() ? Optional.of(at) : passedAt;
     }
 
-    public static void write(ClusterHome home, Drill drill) throws IOException {
+    public static void write(FileClusterState home, DrillRecord drill) throws IOException {
         var latest =
                 new LatestDrill(
                         FORMAT,
@@ -53,7 +53,7 @@ public record LatestDrill(
     }
 
     /// Empty when none was held, or what is known of it cannot be read.
-    public static Optional<LatestDrill> read(ClusterHome home) throws IOException {
+    public static Optional<LatestDrill> read(FileClusterState home) throws IOException {
         try {
             return Optional.of(
                     JsonFormat.mapper()
@@ -63,11 +63,11 @@ public record LatestDrill(
         }
     }
 
-    private static Path file(ClusterHome home) {
+    private static Path file(FileClusterState home) {
         return records(home).resolve("last-drill.json");
     }
 
-    private static Path records(ClusterHome home) {
+    private static Path records(FileClusterState home) {
         return home.directory().resolve("records");
     }
 }

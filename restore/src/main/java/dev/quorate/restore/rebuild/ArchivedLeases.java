@@ -1,8 +1,8 @@
 package dev.quorate.restore.rebuild;
 
-import dev.quorate.backup.archive.LeaseGrant;
-import dev.quorate.backup.capture.ArchiveSettings;
-import dev.quorate.backup.snapshot.LeaseTtls;
+import dev.quorate.backup.archiver.ArchiveSettings;
+import dev.quorate.backup.log.segment.LeaseGrant;
+import dev.quorate.backup.snapshot.rebuild.LeaseTtls;
 
 import java.time.Duration;
 import java.time.Instant;

@@ -4,12 +4,13 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.backup.archive.LineageId;
-import dev.quorate.backup.archive.LogCursor;
-import dev.quorate.backup.snapshot.Event;
-import dev.quorate.backup.snapshot.Events;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.LogCursor;
+import dev.quorate.backup.snapshot.mvcc.Event;
+import dev.quorate.backup.snapshot.mvcc.EventSource;
 
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
@@ -28,7 +29,7 @@ import java.util.Set;
 
 /// The changes of a log, brought onto this machine: the engine reads them more than once, and a
 /// store is asked for them only once. Its pages are the operating system's, so memory stays flat.
-public final class EventSpool implements Events, AutoCloseable {
+public final class EventSpool implements EventSource, AutoCloseable {
     private static final ValueLayout.OfLong LONG =
             ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
     private static final ValueLayout.OfInt INT =
@@ -90,7 +91,7 @@ public final class EventSpool implements Events, AutoCloseable {
     private static OperatorException ends(LogCursor cursor, LineageId lineage, long upTo) {
         return new OperatorException(
                 Failure.MISMATCH,
-                "SEGMENT_DAMAGED",
+                ErrorCode.SEGMENT_DAMAGED,
                 "the archive cannot be read from revision %d on, and revision %d is wanted: %s"
                         .formatted(
                                 cursor.revision() + 1,

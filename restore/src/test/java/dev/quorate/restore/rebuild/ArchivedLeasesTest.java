@@ -2,7 +2,7 @@ package dev.quorate.restore.rebuild;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.archive.LeaseGrant;
+import dev.quorate.backup.log.segment.LeaseGrant;
 
 import org.junit.jupiter.api.Test;
 

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.backup.snapshot.Event;
-import dev.quorate.restore.choose.Shelf;
+import dev.quorate.backup.snapshot.mvcc.Event;
+import dev.quorate.restore.plan.Shelf;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

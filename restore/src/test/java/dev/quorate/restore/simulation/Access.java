@@ -1,9 +1,9 @@
 package dev.quorate.restore.simulation;
 
 import dev.quorate.backup.store.BackupStore;
-import dev.quorate.backup.store.Condition;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.PutResult;
 import dev.quorate.backup.store.StoreCapabilities;
 import dev.quorate.backup.store.StoreCapabilities.ConditionalWrites;
@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 /// The store as one program of the manager reaches it.
 record Access(World world, Program program) implements BackupStore {
     @Override
-    public PutResult put(ObjectKey key, ObjectSource source, Condition condition)
+    public PutResult put(ObjectKey key, ObjectSource source, PutCondition condition)
             throws IOException, InterruptedException {
         var written = new ByteArrayOutputStream();
         source.writeTo(written);
@@ -34,7 +34,7 @@ record Access(World world, Program program) implements BackupStore {
                 "put " + key,
                 () -> {
                     var there = world.bucket().find(key);
-                    if (there.isPresent() && condition == Condition.IF_ABSENT) {
+                    if (there.isPresent() && condition == PutCondition.IF_ABSENT) {
                         return Arrays.equals(there.get().bytes(), bytes)
                                 ? stored(bytes)
                                 : new PutResult.AlreadyThere(find(key).orElseThrow());

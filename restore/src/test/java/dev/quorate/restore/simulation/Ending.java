@@ -2,17 +2,17 @@ package dev.quorate.restore.simulation;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.backup.archive.Backups;
-import dev.quorate.backup.archive.LineageId;
-import dev.quorate.backup.archive.RestoreWindow.Range;
-import dev.quorate.backup.archive.TransferListener;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.log.RecoveryWindow.Range;
+import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.manager.simulation.Violation;
-import dev.quorate.manager.spec.EtcdVersion;
-import dev.quorate.restore.Rebuilding;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.RestorePlan;
-import dev.quorate.restore.choose.RestoreTarget;
-import dev.quorate.restore.rebuild.Bump;
-import dev.quorate.restore.rebuild.Shape;
+import dev.quorate.restore.SnapshotRebuilder;
+import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.rebuild.RebuildOptions;
+import dev.quorate.restore.rebuild.RevisionBump;
 import dev.quorate.restore.simulation.Step.Deed;
 
 import java.io.IOException;
@@ -51,7 +51,7 @@ record Ending(World world, Ground ground, Restoring restoring, Attempts attempts
         var site = world.site();
         var life = site.machine().serving().orElseThrow();
         var lineage =
-                Backups.open(store(), site.name())
+                BackupRepository.open(store(), site.name())
                         .lineages(site.key().verifyingKey())
                         .current(
                                 LineageId.of(
@@ -94,9 +94,12 @@ record Ending(World world, Ground ground, Restoring restoring, Attempts attempts
             var plan =
                     new RestorePlan(
                             shelf.chooser().choose(target).orThrow(),
-                            new Shape(Bump.leftOut(), false, EtcdVersion.parse(World.VERSION)));
+                            new RebuildOptions(
+                                    RevisionBump.leftOut(),
+                                    false,
+                                    EtcdVersion.parse(World.VERSION)));
             var _ =
-                    new Rebuilding(shelf.archive(), plan, world)
+                    new SnapshotRebuilder(shelf.archive(), plan, world)
                             .to(file, shelf.scratch(), shelf.scratch(), TransferListener.none());
             var _ = ModelRestore.source(world, ModelRestore.report(file));
         } catch (OperatorException refused) {

@@ -1,7 +1,7 @@
 package dev.quorate.restore.simulation;
 
-import dev.quorate.backup.retain.PrunePlan;
-import dev.quorate.backup.retain.RetentionPolicy;
+import dev.quorate.backup.retention.PrunePlan;
+import dev.quorate.backup.retention.RetentionPolicy;
 import dev.quorate.backup.store.BackupStore;
 
 import java.util.function.UnaryOperator;

@@ -1,15 +1,15 @@
 package dev.quorate.restore.simulation;
 
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.Clusters;
-import dev.quorate.manager.observe.SideBySide;
+import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.EtcdVersion;
-import dev.quorate.manager.spec.LocalClusterSpec;
-import dev.quorate.manager.spec.PortPair;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.local.PortPair;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.DurableFile;
-import dev.quorate.manager.state.Home;
+import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.manager.state.file.StateDirectory;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,18 +28,18 @@ final class Ground implements AutoCloseable {
 
     private final World world;
     private final Path root;
-    private final Home home;
+    private final StateDirectory home;
 
     private Ground(World world, Path root) throws IOException {
         this.world = world;
         this.root = root;
-        this.home = Home.open(root);
+        this.home = StateDirectory.open(root);
     }
 
     /// Makes a home of which [#copy] makes others.
     static void prepare(Path template) throws IOException {
-        var home = Home.open(template);
-        new Clusters(home, () -> World.DAWN, new Random(0))
+        var home = StateDirectory.open(template);
+        new ClusterRegistry(home, () -> World.DAWN, new Random(0))
                 .prepare(specification(CLUSTER), "", Optional.empty())
                 .close();
         var cluster = home.cluster(CLUSTER).orElseThrow();
@@ -65,21 +65,21 @@ final class Ground implements AutoCloseable {
                 .create(name, 1, EtcdVersion.parse(World.VERSION), Path.of("/var/lib/sim", name));
     }
 
-    Home home() {
+    StateDirectory home() {
         return home;
     }
 
     Cluster open(String name, Machine machine) throws IOException {
         var cluster = home.cluster(name).orElseThrow();
-        var _ = cluster.holds();
+        var _ = cluster.locks();
         return Cluster.open(
                 home,
                 cluster,
-                new Cluster.Outside(
+                new Cluster.ClusterPorts(
                         new ModelEtcd(machine, _ -> {}), machine, new OneByOne(), world));
     }
 
-    private record OneByOne() implements SideBySide {
+    private record OneByOne() implements FanOut {
         @Override
         public <A, B> List<B> ask(List<A> all, Function<A, B> question) {
             return all.stream().map(question).toList();
@@ -89,15 +89,15 @@ final class Ground implements AutoCloseable {
     /// What the manager knows of a cluster beside its certificates and its specification.
     void forget(Site site) throws IOException {
         for (var known : List.of("records", "spool", "chains")) {
-            DurableFile.deleteScratch(site.cluster().home().directory().resolve(known));
+            DurableFile.deleteScratch(site.cluster().state().directory().resolve(known));
         }
         // Whoever does anything holds a role first, and finds or makes the place for that.
-        var _ = site.cluster().home().holds();
+        var _ = site.cluster().state().locks();
     }
 
     /// @param size decides which segment it is
     static void rot(Site site, int size) throws IOException {
-        var spool = site.cluster().home().directory().resolve("spool");
+        var spool = site.cluster().state().directory().resolve("spool");
         if (!Files.isDirectory(spool)) {
             return;
         }

@@ -1,14 +1,14 @@
 package dev.quorate.restore.simulation;
 
-import dev.quorate.backup.archive.Backup;
-import dev.quorate.backup.archive.Backups;
-import dev.quorate.backup.archive.Catalogue;
-import dev.quorate.backup.archive.ChangeLog;
-import dev.quorate.backup.archive.Gap;
-import dev.quorate.backup.archive.LineageId;
-import dev.quorate.backup.archive.LogCatalogue;
-import dev.quorate.backup.archive.RestoreWindow;
-import dev.quorate.backup.archive.RestoreWindow.Hole;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.log.RecoveryWindow.Hole;
+import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.certs.VerifyingKey;
 
@@ -25,7 +25,7 @@ final class Ledger {
     private final String cluster;
     private final VerifyingKey key;
     private final Map<String, Backup> backups = new TreeMap<>();
-    private final Map<String, LogCatalogue.Entry> segments = new TreeMap<>();
+    private final Map<String, LogCatalog.Entry> segments = new TreeMap<>();
     private final Map<String, Gap> gaps = new TreeMap<>();
 
     Ledger(Bucket bucket, String cluster, VerifyingKey key) {
@@ -60,7 +60,7 @@ final class Ledger {
                         text ->
                                 text.startsWith(cluster + "/snapshots/" + folder)
                                         || text.startsWith(cluster + "/proofs/" + folder));
-        var found = Backups.open(shown, cluster).catalogue().backups();
+        var found = BackupRepository.open(shown, cluster).catalogue().backups();
         backups.remove(folder);
         if (!found.isEmpty()) {
             backups.put(folder, found.getFirst());
@@ -77,7 +77,7 @@ final class Ledger {
         log(object).gaps().forEach(gap -> gaps.put(object, gap));
     }
 
-    private LogCatalogue log(String object) throws IOException {
+    private LogCatalog log(String object) throws IOException {
         return ChangeLog.open(new Shown(bucket, object::equals), cluster, key).catalogue();
     }
 
@@ -91,7 +91,8 @@ final class Ledger {
 
     /// Where the data of a backup lies.
     ObjectKey data(Backup backup) {
-        return new ObjectKey(Backups.open(all(), cluster).location(backup.manifest()) + "data.zst");
+        return new ObjectKey(
+                BackupRepository.open(all(), cluster).location(backup.manifest()) + "data.zst");
     }
 
     private Shown all() {
@@ -114,10 +115,10 @@ final class Ledger {
     }
 
     /// What can be brought back.
-    RestoreWindow window() {
-        return RestoreWindow.of(
-                new Catalogue(cluster, verified(), List.of(), List.of()),
-                new LogCatalogue(
+    RecoveryWindow window() {
+        return RecoveryWindow.of(
+                new Catalog(cluster, verified(), List.of(), List.of()),
+                new LogCatalog(
                         cluster,
                         List.copyOf(segments.values()),
                         List.copyOf(gaps.values()),
@@ -125,7 +126,7 @@ final class Ledger {
                 key);
     }
 
-    Optional<LogCatalogue.Entry> segment(ObjectKey object) {
+    Optional<LogCatalog.Entry> segment(ObjectKey object) {
         return Optional.ofNullable(segments.get(object.text()));
     }
 
@@ -140,7 +141,7 @@ final class Ledger {
     long last(LineageId lineage) {
         return window().ranges().stream()
                 .filter(range -> range.lineage().equals(lineage))
-                .mapToLong(RestoreWindow.Range::last)
+                .mapToLong(RecoveryWindow.Range::last)
                 .max()
                 .orElse(0);
     }

@@ -2,7 +2,7 @@ package dev.quorate.restore.simulation;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.backup.snapshot.SmallEtcd;
+import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.HostFacts.Data;
@@ -11,7 +11,7 @@ import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.MemberId;
+import dev.quorate.manager.spec.value.MemberId;
 
 import org.jspecify.annotations.Nullable;
 
@@ -113,7 +113,7 @@ final class Machine implements Host {
     }
 
     @Override
-    public void start(HostSpec host, StartOrder order) throws IOException {
+    public void start(HostSpec host, LaunchSpec order) throws IOException {
         effect(
                 "start " + order.identity().member(),
                 () -> {
@@ -121,7 +121,7 @@ final class Machine implements Host {
                     if (placed == null) {
                         throw new OperatorException(
                                 Failure.REFUSED,
-                                "DATA_NOT_PLACED",
+                                dev.quorate.ErrorCode.DATA_NOT_PLACED,
                                 "there is no data on " + host.name(),
                                 "etcd was not started",
                                 "look at it");
@@ -139,7 +139,7 @@ final class Machine implements Host {
     }
 
     @Override
-    public Optional<Path> setAside(HostSpec host, String reason) {
+    public Optional<Path> quarantine(HostSpec host, String reason) {
         throw new IllegalStateException("nobody gives up a member here");
     }
 

@@ -1,25 +1,25 @@
 package dev.quorate.restore.simulation;
 
-import dev.quorate.backup.archive.Backups;
-import dev.quorate.backup.archive.ChangeLog;
-import dev.quorate.backup.archive.Level;
-import dev.quorate.backup.archive.LineageId;
-import dev.quorate.backup.archive.Scratch;
-import dev.quorate.backup.archive.TransferListener;
-import dev.quorate.backup.capture.ArchiveSettings;
-import dev.quorate.backup.capture.ArchiverInTurns;
-import dev.quorate.backup.capture.ArchiverSetup;
-import dev.quorate.backup.capture.Bases.Base;
-import dev.quorate.backup.capture.Capture;
-import dev.quorate.backup.capture.ChainKeys;
-import dev.quorate.backup.prune.Retention;
-import dev.quorate.backup.seal.Recipients;
+import dev.quorate.backup.archiver.ArchiveSettings;
+import dev.quorate.backup.archiver.ArchiverInTurns;
+import dev.quorate.backup.archiver.ArchiverSetup;
+import dev.quorate.backup.archiver.BaseSnapshots.Base;
+import dev.quorate.backup.capture.SnapshotBackup;
+import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.retention.Pruner;
+import dev.quorate.backup.status.ChainKeys;
 import dev.quorate.backup.store.BackupStore;
-import dev.quorate.backup.verify.Looker;
-import dev.quorate.backup.verify.Review;
+import dev.quorate.backup.verify.RepositoryCheck;
+import dev.quorate.backup.verify.VerifyOptions;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.simulation.Violation;
-import dev.quorate.manager.spec.StoreAddress;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.simulation.Step.Deed;
 
 import org.jspecify.annotations.Nullable;
@@ -81,9 +81,9 @@ final class Manager {
     private Base backup(Program program, Site site, BackupStore store)
             throws IOException, InterruptedException {
         var capture =
-                new Capture(
+                new SnapshotBackup(
                         site.cluster(),
-                        Backups.open(store, site.name()),
+                        BackupRepository.open(store, site.name()),
                         VERSION,
                         world,
                         TransferListener.none());
@@ -137,14 +137,14 @@ final class Manager {
                                                 .map(Observer::endpoint)
                                                 .toList(),
                                 _ -> backup(program, site, store),
-                                Backups.open(store, site.name()),
+                                BackupRepository.open(store, site.name()),
                                 ChangeLog.open(store, site.name(), site.key().verifyingKey()),
                                 STORE.identity(),
                                 site.key(),
                                 new ChainKeys(
-                                        cluster.home().directory().resolve("chains"),
-                                        new Recipients(List.of())),
-                                cluster.home().directory().resolve("spool"),
+                                        cluster.state().directory().resolve("chains"),
+                                        new AgeRecipients(List.of())),
+                                cluster.state().directory().resolve("spool"),
                                 program::check,
                                 ARCHIVE,
                                 world));
@@ -175,15 +175,16 @@ final class Manager {
     private void verify(Program program, Site site, BackupStore store, int percent)
             throws IOException, InterruptedException {
         var findings =
-                new Review(
-                                Backups.open(store, site.name()),
+                new RepositoryCheck(
+                                BackupRepository.open(store, site.name()),
                                 ChangeLog.open(store, site.name(), site.key().verifyingKey()),
                                 site.key().verifyingKey(),
-                                new Looker(Optional.of(site.key()), VERSION, world, program::check),
-                                Review.Known.NOTHING,
-                                Scratch.at(site.cluster().home().scratch()),
+                                new VerifyOptions(
+                                        Optional.of(site.key()), VERSION, world, program::check),
+                                RepositoryCheck.Known.NOTHING,
+                                ScratchDirectory.at(site.cluster().state().scratch()),
                                 TransferListener.none())
-                        .run(percent, Level.SOUND);
+                        .run(percent, VerificationLevel.STRUCTURE);
         findings.problems().forEach(problem -> world.tell("found: %s", problem));
         // No store of this world loses a snapshot that was in it.
         findings.problems().stream()
@@ -197,8 +198,8 @@ final class Manager {
     private void prune(Program program, Site site, BackupStore store)
             throws IOException, InterruptedException {
         var retention =
-                new Retention(
-                        Backups.open(store, site.name()),
+                new Pruner(
+                        BackupRepository.open(store, site.name()),
                         ChangeLog.open(store, site.name(), site.key().verifyingKey()),
                         site.key(),
                         world.flaws().policy().apply(world.policy()),

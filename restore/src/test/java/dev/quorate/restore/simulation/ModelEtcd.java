@@ -1,15 +1,15 @@
 package dev.quorate.restore.simulation;
 
-import dev.quorate.manager.etcd.ChangeStream;
-import dev.quorate.manager.etcd.Changes;
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.EtcdException.Kind;
-import dev.quorate.manager.etcd.HashSample;
+import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.MemberList.EtcdMember;
-import dev.quorate.manager.etcd.Probe;
+import dev.quorate.manager.etcd.WatchClient;
+import dev.quorate.manager.etcd.WatchStream;
 import dev.quorate.restore.simulation.Machine.Life;
 
 import java.io.IOException;
@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 /// The only member of a cluster, as the manager asks it.
 ///
 /// @param asked is told each time that a watch is asked whether it has told all that there is
-record ModelEtcd(Machine machine, Consumer<Boolean> asked) implements Etcd, Changes {
+record ModelEtcd(Machine machine, Consumer<Boolean> asked) implements Etcd, WatchClient {
     private static final long TERM = 2;
 
     private Life serving(Endpoint endpoint) throws EtcdException {
@@ -34,15 +34,16 @@ record ModelEtcd(Machine machine, Consumer<Boolean> asked) implements Etcd, Chan
     }
 
     @Override
-    public Probe probe(Endpoint endpoint, Duration deadline) {
+    public EndpointProbe probe(Endpoint endpoint, Duration deadline) {
         return machine.serving()
-                .map(life -> new Probe(Optional.of(status(life)), true, true, List.of(), ""))
-                .orElse(new Probe(Optional.empty(), false, false, List.of(), "no answer"));
+                .map(life ->
+                        new EndpointProbe(Optional.of(status(life)), true, true, List.of(), ""))
+                .orElse(new EndpointProbe(Optional.empty(), false, false, List.of(), "no answer"));
     }
 
-    private static Probe.Status status(Life life) {
+    private static EndpointProbe.Status status(Life life) {
         var revision = life.store().revision();
-        return new Probe.Status(
+        return new EndpointProbe.Status(
                 life.clusterId(),
                 life.member(),
                 Optional.of(life.member()),
@@ -82,7 +83,7 @@ record ModelEtcd(Machine machine, Consumer<Boolean> asked) implements Etcd, Chan
     }
 
     @Override
-    public HashSample hash(Endpoint endpoint, long revision, Duration deadline)
+    public MemberHash hash(Endpoint endpoint, long revision, Duration deadline)
             throws EtcdException {
         var life = serving(endpoint);
         var store = life.store();
@@ -90,7 +91,7 @@ record ModelEtcd(Machine machine, Consumer<Boolean> asked) implements Etcd, Chan
         if (at < store.compactRevision() || at > store.revision()) {
             throw new EtcdException(Kind.OUT_OF_RANGE, "revision " + revision);
         }
-        return new HashSample(
+        return new MemberHash(
                 life.member(),
                 at,
                 store.compactRevision(),
@@ -106,7 +107,7 @@ record ModelEtcd(Machine machine, Consumer<Boolean> asked) implements Etcd, Chan
     }
 
     @Override
-    public ChangeStream watch(Endpoint endpoint, long startRevision, Duration deadline)
+    public WatchStream watch(Endpoint endpoint, long startRevision, Duration deadline)
             throws EtcdException {
         return new ModelWatch(serving(endpoint).store(), startRevision, asked);
     }

@@ -1,12 +1,12 @@
 package dev.quorate.restore.simulation;
 
-import dev.quorate.backup.snapshot.SmallEtcd;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotReport;
-import dev.quorate.backup.snapshot.TrailerRule;
-import dev.quorate.backup.snapshot.Verification;
-import dev.quorate.manager.apply.RebuiltData;
-import dev.quorate.manager.plan.PlanStep.Peer;
+import dev.quorate.backup.snapshot.SnapshotVerdict;
+import dev.quorate.backup.snapshot.bolt.TrailerRule;
+import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
+import dev.quorate.manager.apply.RestoredData;
+import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.simulation.Violation;
 import dev.quorate.restore.simulation.Machine.Life;
 
@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /// The official tool: it makes a member's data of the file that it is given.
-record ModelRestore(World world, Path file) implements RebuiltData {
+record ModelRestore(World world, Path file) implements RestoredData {
     @Override
     public Path prepare(String member, List<Peer> peers, String incarnation, Path near)
             throws IOException, InterruptedException {
@@ -30,8 +30,8 @@ record ModelRestore(World world, Path file) implements RebuiltData {
     static SnapshotReport report(Path file) throws IOException, InterruptedException {
         try (var snapshot = SnapshotFile.open(file)) {
             return switch (snapshot.verify(TrailerRule.REQUIRED)) {
-                case Verification.Sound(var report) -> report;
-                case Verification.Unsound(var findings) ->
+                case SnapshotVerdict.Sound(var report) -> report;
+                case SnapshotVerdict.Unsound(var findings) ->
                         throw new Violation("restored", "the file is not sound: " + findings);
             };
         }

@@ -1,7 +1,7 @@
 package dev.quorate.restore.simulation;
 
-import dev.quorate.backup.snapshot.SmallEtcd;
-import dev.quorate.manager.etcd.ChangeStream;
+import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
+import dev.quorate.manager.etcd.WatchStream;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /// A watch that tells what there was when it was opened, a few revisions at a time.
-final class ModelWatch implements ChangeStream {
+final class ModelWatch implements WatchStream {
     private static final int REVISIONS = 3;
 
     private final SmallEtcd store;

@@ -1,10 +1,10 @@
 package dev.quorate.restore.simulation;
 
-import dev.quorate.backup.retain.Candidate;
-import dev.quorate.backup.retain.PrunePlan;
-import dev.quorate.backup.retain.RetentionPlan;
-import dev.quorate.backup.retain.RetentionPlan.Verdict;
-import dev.quorate.backup.retain.RetentionPolicy;
+import dev.quorate.backup.retention.PrunePlan;
+import dev.quorate.backup.retention.RetentionCandidate;
+import dev.quorate.backup.retention.RetentionPlan;
+import dev.quorate.backup.retention.RetentionPlan.Verdict;
+import dev.quorate.backup.retention.RetentionPolicy;
 
 import java.time.Duration;
 import java.util.Comparator;
@@ -15,13 +15,13 @@ import java.util.function.Predicate;
 final class PlanBugs {
     private PlanBugs() {}
 
-    private static Optional<Candidate> newest(PrunePlan plan) {
+    private static Optional<RetentionCandidate> newest(PrunePlan plan) {
         return plan.own().keySet().stream()
-                .filter(one -> one.standing() == Candidate.Standing.VERIFIED)
-                .max(Comparator.comparing(Candidate::id));
+                .filter(one -> one.standing() == RetentionCandidate.Standing.VERIFIED)
+                .max(Comparator.comparing(RetentionCandidate::id));
     }
 
-    private static PrunePlan removing(PrunePlan plan, Predicate<Candidate> which) {
+    private static PrunePlan removing(PrunePlan plan, Predicate<RetentionCandidate> which) {
         return new PrunePlan(
                 new RetentionPlan(
                         plan.backups().verdicts().stream()
@@ -44,11 +44,11 @@ final class PlanBugs {
                 plan, one -> newest(plan).equals(Optional.of(one)) && olderVerified(plan, one));
     }
 
-    private static boolean olderVerified(PrunePlan plan, Candidate than) {
+    private static boolean olderVerified(PrunePlan plan, RetentionCandidate than) {
         return plan.own().keySet().stream()
                 .anyMatch(one ->
                         one.lineage().equals(than.lineage())
-                                && one.standing() == Candidate.Standing.VERIFIED
+                                && one.standing() == RetentionCandidate.Standing.VERIFIED
                                 && !one.equals(than));
     }
 
@@ -60,7 +60,8 @@ final class PlanBugs {
                         plan.own().keySet().stream()
                                 .anyMatch(other ->
                                         other.lineage().equals(one.lineage())
-                                                && other.standing() == Candidate.Standing.VERIFIED
+                                                && other.standing()
+                                                        == RetentionCandidate.Standing.VERIFIED
                                                 && other.id().revision() > one.id().revision()));
     }
 

@@ -3,8 +3,8 @@ package dev.quorate.restore.simulation;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.simulation.Killed;
-import dev.quorate.manager.state.Holds;
-import dev.quorate.manager.state.Holds.Hold;
+import dev.quorate.manager.state.LockManager;
+import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.restore.simulation.Step.Mishap;
 
 import java.io.IOException;
@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /// A process of the manager that does one thing, and what befalls it on the way.
-final class Program implements Hold {
+final class Program implements HeldLock {
     private static final Duration CALL = Duration.ofMillis(20);
     private static final Duration NO_ANSWER = Duration.ofSeconds(2);
 
@@ -162,7 +162,7 @@ final class Program implements Hold {
     private static OperatorException unreachable() {
         return new OperatorException(
                 Failure.STORE_UNREACHABLE,
-                "STORE_UNREACHABLE",
+                dev.quorate.ErrorCode.STORE_UNREACHABLE,
                 "the store does not answer",
                 "It is not known what became of it.",
                 "run the same command again");
@@ -177,7 +177,7 @@ final class Program implements Hold {
     public void check() {
         if (overtaken && !world.flaws().heedsNoHold()) {
             onTrouble.run();
-            throw Holds.overtaken();
+            throw LockManager.overtaken();
         }
     }
 

@@ -1,25 +1,25 @@
 package dev.quorate.restore.simulation;
 
-import dev.quorate.backup.archive.TransferListener;
-import dev.quorate.backup.snapshot.SmallEtcd;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.backup.store.BackupStore;
-import dev.quorate.manager.control.Clusters;
+import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.control.OperationListener;
-import dev.quorate.manager.release.Binary;
 import dev.quorate.manager.release.EtcdBinaries;
-import dev.quorate.manager.release.Origin;
+import dev.quorate.manager.release.EtcdBinary;
+import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.release.Sha256;
-import dev.quorate.manager.spec.EtcdVersion;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord;
-import dev.quorate.restore.Decision;
+import dev.quorate.restore.RestoreCheckpoint;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;
-import dev.quorate.restore.choose.Chooser;
-import dev.quorate.restore.choose.Holdings;
-import dev.quorate.restore.choose.RestoreTarget;
-import dev.quorate.restore.prove.Prover;
-import dev.quorate.restore.rebuild.Bump;
-import dev.quorate.restore.rebuild.Shape;
+import dev.quorate.restore.plan.RestorableCatalog;
+import dev.quorate.restore.plan.RestorePointResolver;
+import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.rebuild.RebuildOptions;
+import dev.quorate.restore.rebuild.RevisionBump;
+import dev.quorate.restore.verify.RestoreVerifier;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -56,9 +56,9 @@ final class Restoring {
         var target = asked.orElseGet(() -> target(shelf.holdings(), size));
         var plan = plan(shelf.chooser(), target, name);
         asked = Optional.of(target);
-        var clusters = new Clusters(ground.home(), world, ids);
+        var clusters = new ClusterRegistry(ground.home(), world, ids);
         var spec = Ground.specification(name);
-        clusters.prepare(spec, Restorer.origin(plan), Optional.of(site.cluster().home().pki()))
+        clusters.prepare(spec, Restorer.origin(plan), Optional.of(site.cluster().state().pki()))
                 .close();
         var home = ground.home().cluster(name).orElseThrow();
         if (world.flaws().reusesTheToken()) {
@@ -76,7 +76,7 @@ final class Restoring {
                                 new Restorer.Tools(
                                         (_, file) -> new ModelRestore(world, file),
                                         (source, file) ->
-                                                new Prover(
+                                                new RestoreVerifier(
                                                         source, file, (_, _, _) -> keys(machine))))
                         .run(
                                 cluster,
@@ -102,7 +102,7 @@ final class Restoring {
         return machine.serving().orElseThrow().store().keys();
     }
 
-    private static RestoreTarget target(Holdings holdings, int size) {
+    private static RestoreTarget target(RestorableCatalog holdings, int size) {
         var ranges = holdings.window().ranges();
         if (size % 2 == 0 || ranges.isEmpty()) {
             return new RestoreTarget.Latest();
@@ -113,18 +113,22 @@ final class Restoring {
     }
 
     /// What an interrupted run has decided stays so.
-    private RestorePlan plan(Chooser chooser, RestoreTarget target, String name)
+    private RestorePlan plan(RestorePointResolver chooser, RestoreTarget target, String name)
             throws IOException, InterruptedException {
         var home = ground.home().cluster(name);
-        var decided = home.isPresent() ? Decision.read(home.get()) : Optional.<Decision>empty();
+        var decided =
+                home.isPresent()
+                        ? RestoreCheckpoint.read(home.get())
+                        : Optional.<RestoreCheckpoint>empty();
         if (decided.isEmpty()) {
             return new RestorePlan(
-                    chooser.choose(target).orThrow(), new Shape(Bump.leftOut(), false, VERSION));
+                    chooser.choose(target).orThrow(),
+                    new RebuildOptions(RevisionBump.leftOut(), false, VERSION));
         }
         var decision = decided.get();
         return new RestorePlan(
                 chooser.again(target, decision.base(), decision.revision()),
-                new Shape(decision.bump(), decision.historyKept(), VERSION));
+                new RebuildOptions(decision.bump(), decision.historyKept(), VERSION));
     }
 
     private static ClusterRecord withTokenOf(ClusterRecord other, ClusterRecord record) {
@@ -139,11 +143,11 @@ final class Restoring {
     }
 
     private static EtcdBinaries binaries() {
-        var digests = new HashMap<Binary, Sha256>();
-        for (var binary : Binary.values()) {
+        var digests = new HashMap<EtcdBinary, Sha256>();
+        for (var binary : EtcdBinary.values()) {
             digests.put(binary, new Sha256("0".repeat(64)));
         }
         return new EtcdBinaries(
-                VERSION, Path.of("/var/lib/sim/bin"), Origin.CONFIGURED, "", digests);
+                VERSION, Path.of("/var/lib/sim/bin"), ReleaseOrigin.CONFIGURED, "", digests);
     }
 }

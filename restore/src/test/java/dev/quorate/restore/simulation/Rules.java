@@ -1,10 +1,10 @@
 package dev.quorate.restore.simulation;
 
-import dev.quorate.backup.archive.Backup;
-import dev.quorate.backup.archive.LineageId;
-import dev.quorate.backup.archive.RestoreWindow;
-import dev.quorate.backup.archive.RestoreWindow.Hole;
-import dev.quorate.backup.snapshot.SmallEtcd;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.log.RecoveryWindow.Hole;
+import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.manager.simulation.Violation;
 import dev.quorate.restore.simulation.Machine.Life;
@@ -28,7 +28,7 @@ final class Rules {
     private final World world;
     private final Set<Long> clusterIds = new HashSet<>();
     private final Set<LineageId> spoilt = new HashSet<>();
-    private Optional<RestoreWindow> before = Optional.empty();
+    private Optional<RecoveryWindow> before = Optional.empty();
 
     Rules(World world) {
         this.world = world;

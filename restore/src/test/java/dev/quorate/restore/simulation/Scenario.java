@@ -1,6 +1,6 @@
 package dev.quorate.restore.simulation;
 
-import dev.quorate.backup.retain.RetentionPolicy;
+import dev.quorate.backup.retention.RetentionPolicy;
 import dev.quorate.restore.simulation.Step.Deed;
 import dev.quorate.restore.simulation.Step.Mishap;
 

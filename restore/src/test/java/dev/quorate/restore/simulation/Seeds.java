@@ -1,7 +1,7 @@
 package dev.quorate.restore.simulation;
 
 import dev.quorate.manager.simulation.Violation;
-import dev.quorate.manager.state.DurableFile;
+import dev.quorate.manager.state.file.DurableFile;
 
 import java.io.IOException;
 import java.nio.file.Files;

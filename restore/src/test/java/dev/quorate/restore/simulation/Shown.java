@@ -1,9 +1,9 @@
 package dev.quorate.restore.simulation;
 
 import dev.quorate.backup.store.BackupStore;
-import dev.quorate.backup.store.Condition;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.PutResult;
 import dev.quorate.backup.store.StoreCapabilities;
 import dev.quorate.backup.store.StoredObject;
@@ -42,7 +42,7 @@ record Shown(Bucket bucket, Predicate<String> which) implements BackupStore {
     }
 
     @Override
-    public PutResult put(ObjectKey key, ObjectSource source, Condition condition) {
+    public PutResult put(ObjectKey key, ObjectSource source, PutCondition condition) {
         throw new UnsupportedOperationException("it is only shown");
     }
 

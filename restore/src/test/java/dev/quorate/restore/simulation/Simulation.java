@@ -1,7 +1,7 @@
 package dev.quorate.restore.simulation;
 
 import dev.quorate.OperatorException;
-import dev.quorate.backup.snapshot.SmallEtcd;
+import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.simulation.Killed;
 import dev.quorate.restore.simulation.Machine.Life;

@@ -1,9 +1,9 @@
 package dev.quorate.restore.simulation;
 
 import dev.quorate.backup.store.BackupStore;
-import dev.quorate.backup.store.Condition;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.PutResult;
 import dev.quorate.backup.store.StoreAround;
 import dev.quorate.backup.store.StoredObject;
@@ -35,7 +35,7 @@ final class StoreBugs {
             private final Map<ObjectKey, byte[]> sent = new HashMap<>();
 
             @Override
-            public PutResult put(ObjectKey key, ObjectSource source, Condition condition)
+            public PutResult put(ObjectKey key, ObjectSource source, PutCondition condition)
                     throws IOException, InterruptedException {
                 var bytes = bytes(source);
                 sent.put(key, bytes);
@@ -58,7 +58,7 @@ final class StoreBugs {
             private final Map<ObjectKey, byte[]> later = new HashMap<>();
 
             @Override
-            public PutResult put(ObjectKey key, ObjectSource source, Condition condition)
+            public PutResult put(ObjectKey key, ObjectSource source, PutCondition condition)
                     throws IOException, InterruptedException {
                 var bytes = bytes(source);
                 if (key.text().endsWith("/data.zst")) {
@@ -92,7 +92,7 @@ final class StoreBugs {
     static BackupStore hidesAGap(BackupStore store) {
         return new StoreAround(store) {
             @Override
-            public PutResult put(ObjectKey key, ObjectSource source, Condition condition)
+            public PutResult put(ObjectKey key, ObjectSource source, PutCondition condition)
                     throws IOException, InterruptedException {
                 var bytes = bytes(source);
                 return key.text().contains("/gaps/")

@@ -2,7 +2,7 @@ package dev.quorate.restore.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.retain.RetentionPolicy;
+import dev.quorate.backup.retention.RetentionPolicy;
 import dev.quorate.manager.simulation.Violation;
 import dev.quorate.restore.simulation.Step.Deed;
 import dev.quorate.restore.simulation.Step.Mishap;

@@ -1,14 +1,14 @@
 package dev.quorate.restore.simulation;
 
-import dev.quorate.backup.archive.Backups;
-import dev.quorate.backup.archive.LineageId;
-import dev.quorate.backup.archive.Manifest.Source;
-import dev.quorate.backup.archive.Publisher.Checked;
-import dev.quorate.backup.archive.Publisher.Draft;
-import dev.quorate.backup.archive.Publisher.Surroundings;
-import dev.quorate.backup.archive.TransferListener;
-import dev.quorate.backup.seal.Recipients;
-import dev.quorate.backup.snapshot.SmallEtcd;
+import dev.quorate.backup.catalog.Manifest.Source;
+import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.SnapshotUploader.Checked;
+import dev.quorate.backup.repository.SnapshotUploader.Draft;
+import dev.quorate.backup.repository.SnapshotUploader.Surroundings;
+import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.certs.SigningKey;
 
 import java.io.IOException;
@@ -32,7 +32,7 @@ record Stranger(World world, Ground ground) {
         var program = new Program(world, "a stranger", Optional.empty());
         try {
             var _ =
-                    Backups.open(new Access(world, program), site.name())
+                    BackupRepository.open(new Access(world, program), site.name())
                             .publish(
                                     file,
                                     new Draft(
@@ -46,7 +46,7 @@ record Stranger(World world, Ground ground) {
                                             other.revision(),
                                             "planted",
                                             world.now(),
-                                            new Recipients(List.of()),
+                                            new AgeRecipients(List.of()),
                                             () ->
                                                     new Checked(
                                                             ModelRestore.report(file), List.of())),

@@ -1,7 +1,7 @@
 package dev.quorate.restore.simulation;
 
-import dev.quorate.backup.retain.RetentionPolicy;
-import dev.quorate.backup.snapshot.SmallEtcd;
+import dev.quorate.backup.retention.RetentionPolicy;
+import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.manager.control.Clock;
 import dev.quorate.restore.simulation.Machine.Life;

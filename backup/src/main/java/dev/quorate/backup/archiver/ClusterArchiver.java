@@ -1,0 +1,128 @@
+package dev.quorate.backup.archiver;
+
+import dev.quorate.backup.capture.SnapshotBackup;
+import dev.quorate.backup.capture.SourceSelector;
+import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.SnapshotUploader.Gate;
+import dev.quorate.backup.status.ChainKeys;
+import dev.quorate.backup.status.SpoolState;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.WatchClient;
+import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
+import dev.quorate.manager.observe.Observer;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.LockManager.Role;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+
+/// An [Archiver] of a cluster that this manager knows, with all that it works with.
+public final class ClusterArchiver implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterArchiver.class);
+    private static final Duration OBSERVE_DEADLINE = Duration.ofSeconds(5);
+
+    private final WatchClient changes;
+    private final Archiver archiver;
+
+    private ClusterArchiver(WatchClient changes, Archiver archiver) {
+        this.changes = changes;
+        this.archiver = archiver;
+    }
+
+    /// Where things are and who asks.
+    ///
+    /// @param store stays the caller's to close
+    /// @param storeAddress where it is: what went there is remembered here with it
+    /// @param person for whom snapshots are taken, as others see it who find the cluster held
+    /// @param gate is passed before each object that is put into the store, and may throw
+    public record Place(
+            BackupStore store,
+            StoreAddress storeAddress,
+            String toolVersion,
+            String person,
+            Gate gate,
+            InstantSource clock) {}
+
+    /// Looks at the cluster, since its id is part of the lineage; nothing is archived yet.
+    ///
+    /// @param cluster stays the caller's to close
+    /// @throws dev.quorate.OperatorException when the cluster cannot be looked at
+    public static ClusterArchiver of(Cluster cluster, Place place, ArchiveSettings settings)
+            throws IOException, InterruptedException {
+        new AgeRecipients(cluster.spec().backup().recipients()).check();
+        var record = cluster.record();
+        var view = cluster.observe(OBSERVE_DEADLINE);
+        SourceSelector.order(view, cluster.name());
+        var lineage =
+                LineageId.of(view.membership().orElseThrow().clusterId(), record.incarnation());
+        var backups = BackupRepository.open(place.store(), cluster.name());
+        var key = cluster.pki().signer();
+        var changes = new GrpcWatchClient(Cluster.tls(cluster.pki()));
+        var setup =
+                new ArchiverSetup(
+                        record.uid(),
+                        lineage,
+                        changes,
+                        cluster.etcd(),
+                        () -> sources(cluster),
+                        reason -> base(cluster, backups, place, reason),
+                        backups,
+                        ChangeLog.of(place.store(), cluster),
+                        place.storeAddress().identity(),
+                        key,
+                        ChainKeys.of(cluster),
+                        SpoolState.directory(cluster.state()),
+                        place.gate(),
+                        settings,
+                        place.clock());
+        return new ClusterArchiver(changes, new Archiver(setup));
+    }
+
+    private static List<Endpoint> sources(Cluster cluster)
+            throws IOException, InterruptedException {
+        return SourceSelector.order(cluster.observe(OBSERVE_DEADLINE), cluster.name()).stream()
+                .map(member -> Observer.endpoint(member.host().orElseThrow().host()))
+                .toList();
+    }
+
+    private static BaseSnapshots.Base base(
+            Cluster cluster, BackupRepository backups, Place place, String reason)
+            throws IOException, InterruptedException {
+        var what = "a snapshot for the archive of %s: %s".formatted(cluster.name(), reason);
+        try (var hold = cluster.state().locks().takeYielding(Role.BACKUP, what, place.person())) {
+            var capture =
+                    new SnapshotBackup(
+                            cluster,
+                            backups,
+                            place.toolVersion(),
+                            place.clock(),
+                            TransferListener.none());
+            var captured = capture.run(hold, place.storeAddress());
+            for (var warning : captured.warnings()) {
+                LOG.atWarn().addKeyValue("cluster", cluster.name()).log("{}: {}", what, warning);
+            }
+            return BaseSnapshots.Base.of(captured.manifest());
+        }
+    }
+
+    public Archiver archiver() {
+        return archiver;
+    }
+
+    /// After the archiver has ended.
+    @Override
+    public void close() {
+        changes.close();
+    }
+}

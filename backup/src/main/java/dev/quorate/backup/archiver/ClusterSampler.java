@@ -1,0 +1,202 @@
+package dev.quorate.backup.archiver;
+
+import dev.quorate.OperatorException;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.segment.HashKvSample;
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EndpointProbe;
+import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.WatchClient;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Looks at the cluster beside the watch: its revision, its users and roles, and now and then what
+/// it has, as HashKV.
+final class ClusterSampler {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterSampler.class);
+    private static final Duration AUTH_EVERY = Duration.ofSeconds(30);
+
+    /// On a large database it takes seconds.
+    private static final Duration HASH_PATIENCE = Duration.ofSeconds(60);
+
+    /// Two followers at the same revision: one that is damaged differs from the other.
+    private static final int SAMPLED_MEMBERS = 2;
+
+    private final WatchClient changes;
+    private final Etcd etcd;
+    private final WatchSources sources;
+    private final AuthChangeSnapshots users;
+    private final DueBase dueBase;
+    private final ArchiveSettings settings;
+    private final ArchiverProgress progress;
+    private final InstantSource clock;
+
+    private long authNanos = System.nanoTime() - AUTH_EVERY.toNanos();
+    private long sampleNanos = System.nanoTime();
+
+    ClusterSampler(
+            WatchClient changes,
+            Etcd etcd,
+            WatchSources sources,
+            AuthChangeSnapshots users,
+            DueBase dueBase,
+            ArchiveSettings settings,
+            ArchiverProgress progress,
+            InstantSource clock) {
+        this.changes = changes;
+        this.etcd = etcd;
+        this.sources = sources;
+        this.users = users;
+        this.dueBase = dueBase;
+        this.settings = settings;
+        this.progress = progress;
+        this.clock = clock;
+    }
+
+    /// Looks at the revision until interrupted.
+    void run() throws InterruptedException {
+        again(this::look);
+    }
+
+    /// Samples HashKV until interrupted, on a thread of its own: of a large database it takes long.
+    void runForSamples() throws InterruptedException {
+        again(_ -> {
+            if (due(sampleNanos, settings.sampleEvery())) {
+                sampleNanos = System.nanoTime();
+                sample(progress.lineage().orElseThrow());
+            }
+        });
+    }
+
+    /// A snapshot that the archive may lack.
+    @FunctionalInterface
+    interface DueBase {
+        void take() throws IOException, InterruptedException;
+    }
+
+    /// Looks at users and roles until interrupted, on a thread of its own: a change of them takes a
+    /// whole snapshot, and meanwhile nobody would know how current the archive is. So does a base
+    /// that is due.
+    void runForUsers() throws InterruptedException {
+        again(endpoint -> {
+            if (due(authNanos, AUTH_EVERY)) {
+                authNanos = System.nanoTime();
+                try {
+                    dueBase.take();
+                } catch (IOException | OperatorException failed) {
+                    LOG.atDebug().setCause(failed).log("no snapshot leads to the archive yet");
+                }
+                auth(endpoint);
+            }
+        });
+    }
+
+    private interface Question {
+        void ask(Endpoint endpoint) throws EtcdException, IOException, InterruptedException;
+    }
+
+    private void again(Question question) throws InterruptedException {
+        while (true) {
+            SegmentUploader.pause(settings.lookEvery());
+            var endpoint = progress.endpoint();
+            if (endpoint.isPresent()) {
+                try {
+                    question.ask(endpoint.get());
+                } catch (EtcdException | IOException | OperatorException unanswered) {
+                    LOG.atDebug().setCause(unanswered).log("the cluster was not looked at");
+                }
+            }
+        }
+    }
+
+    private static boolean due(long sinceNanos, Duration every) {
+        return System.nanoTime() - sinceNanos >= every.toNanos();
+    }
+
+    /// A linearizable read that begins after a revision was received tells at least that revision,
+    /// unless the cluster's history was rolled back.
+    private void look(Endpoint endpoint) throws EtcdException, InterruptedException {
+        long known = progress.receivedRevision();
+        var at = clock.instant();
+        long revision = changes.revision(endpoint, settings.patience()).revision();
+        if (revision >= known) {
+            progress.looked(new RevisionTimestamps.Look(at, revision));
+        } else if (progress.receivedRevision() >= known) {
+            progress.rolledBack(
+                    "the cluster is at revision %d, and %d was received from it before"
+                            .formatted(revision, known));
+        }
+    }
+
+    private void auth(Endpoint endpoint) throws EtcdException, IOException, InterruptedException {
+        var seen = changes.auth(endpoint, settings.patience());
+        progress.auth(seen);
+        try {
+            users.saw(seen);
+        } finally {
+            progress.usersChanged(users.waiting());
+        }
+    }
+
+    private void sample(LineageId lineage) throws IOException, InterruptedException {
+        long revision = progress.receivedRevision();
+        var marks = new ArrayList<HashKvSample>();
+        for (var endpoint : sampled(sources.inOrder(), etcd, settings.patience())) {
+            try {
+                var sample = etcd.hash(endpoint, revision, HASH_PATIENCE);
+                progress.compacted(sample.compactRevision());
+                // At the revision of a compaction some members tell another hash (3.5.5).
+                if (sample.compactRevision() != revision) {
+                    marks.add(
+                            new HashKvSample(
+                                    sample.member(),
+                                    revision,
+                                    sample.compactRevision(),
+                                    sample.hash(),
+                                    clock.instant()));
+                }
+            } catch (EtcdException behindOrGone) {
+                LOG.atDebug()
+                        .addKeyValue("member", endpoint)
+                        .setCause(behindOrGone)
+                        .log("no HashKV");
+            }
+        }
+        marks.forEach(mark -> progress.mark(lineage, mark));
+        if (marks.size() == SAMPLED_MEMBERS && differ(marks.getFirst(), marks.getLast())) {
+            progress.problem(
+                    "members %s and %s have different data at revision %d"
+                            .formatted(
+                                    marks.getFirst().member(), marks.getLast().member(), revision));
+        }
+    }
+
+    /// All writes wait for the HashKV of the leader: it is asked where it is alone.
+    ///
+    /// @param members that serve, followers before the leader, which need not be among them
+    static List<Endpoint> sampled(List<Endpoint> members, Etcd etcd, Duration patience)
+            throws InterruptedException {
+        var led = !members.isEmpty() && leads(etcd.probe(members.getLast(), patience));
+        long followers = led ? members.size() - 1L : members.size();
+        return members.stream().limit(Math.clamp(followers, 1, SAMPLED_MEMBERS)).toList();
+    }
+
+    private static boolean leads(EndpointProbe member) {
+        return member.status()
+                .filter(said -> said.leader().equals(Optional.of(said.member())))
+                .isPresent();
+    }
+
+    private static boolean differ(HashKvSample one, HashKvSample other) {
+        return one.compactRevision() == other.compactRevision() && one.hash() != other.hash();
+    }
+}

@@ -1,0 +1,186 @@
+package dev.quorate.backup.archiver;
+
+import dev.quorate.backup.log.segment.LeaseGrant;
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.WatchClient;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.Queue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/// Asks etcd how long leases last, at the first sight of each in a change: once it has run out,
+/// nobody knows any more. The watch does not wait for that.
+///
+/// A lease that no key hangs on is in no change, so now and then all of them are listed, which also
+/// tells which are gone. A client may grant an id anew, for another time, and nothing tells of
+/// that: one that was gone, or was named again since, is asked about once more when a list has it.
+final class LeaseTtlFetcher {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaseTtlFetcher.class);
+    private static final int SEEN_MAX = 100_000;
+
+    /// No more of a list are asked about before the next: that must not keep a cluster busy.
+    private static final int LISTED_MAX = 1000;
+
+    private static final Duration POLL = Duration.ofMillis(500);
+
+    private final WatchClient changes;
+    private final InstantSource clock;
+    private final ArchiveSettings settings;
+    private final BlockingQueue<Long> unasked = new LinkedBlockingQueue<>(SEEN_MAX);
+    private final BlockingQueue<LeaseGrant> answered = new LinkedBlockingQueue<>();
+    private final AtomicInteger open = new AtomicInteger();
+
+    /// What came of lists. Nobody waits for it.
+    private final BlockingQueue<LeaseGrant> found = new LinkedBlockingQueue<>();
+
+    private final Map<Long, Answer> seen =
+            Collections.synchronizedMap(
+                    new LinkedHashMap<>(16, 0.75f, true) {
+                        private static final long serialVersionUID = 1;
+
+                        @Override
+                        protected boolean removeEldestEntry(Map.Entry<Long, Answer> eldest) {
+                            return size() > SEEN_MAX;
+                        }
+                    });
+
+    // Of the thread that asks.
+    private final Queue<Long> listed = new ArrayDeque<>();
+
+    /// With the seconds that were last told of each.
+    private final Map<Long, Long> living = new HashMap<>();
+
+    private long listedNanos;
+
+    private enum Answer {
+        CURRENT,
+        DOUBTFUL
+    }
+
+    LeaseTtlFetcher(WatchClient changes, InstantSource clock, ArchiveSettings settings) {
+        this.changes = changes;
+        this.clock = clock;
+        this.settings = settings;
+        this.listedNanos = System.nanoTime() - settings.listEvery().toNanos();
+    }
+
+    /// A change named a lease. By one thread only.
+    void saw(long lease) {
+        if (lease != 0
+                && seen.merge(lease, Answer.CURRENT, (_, _) -> Answer.DOUBTFUL) == Answer.CURRENT) {
+            open.incrementAndGet();
+            if (!unasked.offer(lease)) {
+                // If it lives, the next list brings it up again.
+                open.decrementAndGet();
+                seen.remove(lease);
+            }
+        }
+    }
+
+    /// What is known by now; leases of changes that are still being asked about are waited for a
+    /// moment and come later else.
+    List<LeaseGrant> take(Duration wait) throws InterruptedException {
+        var grants = new ArrayList<LeaseGrant>();
+        long until = System.nanoTime() + wait.toNanos();
+        while (open.get() > 0) {
+            var grant = answered.poll(until - System.nanoTime(), TimeUnit.NANOSECONDS);
+            if (grant == null) {
+                break;
+            }
+            grants.add(grant);
+            open.decrementAndGet();
+        }
+        found.drainTo(grants);
+        return grants;
+    }
+
+    /// Answers questions until interrupted.
+    void run(Connection connection) throws InterruptedException {
+        while (true) {
+            // Where nothing changes, nobody takes what is found.
+            if (found.size() < LISTED_MAX
+                    && System.nanoTime() - listedNanos >= settings.listEvery().toNanos()) {
+                list(connection.endpoint());
+                listedNanos = System.nanoTime();
+            }
+            var named = unasked.poll(listed.isEmpty() ? POLL.toMillis() : 0, TimeUnit.MILLISECONDS);
+            if (named != null) {
+                answered.add(ask(connection, named));
+            } else if (!listed.isEmpty()) {
+                askOfList(connection, listed.remove());
+            }
+        }
+    }
+
+    private void list(Endpoint endpoint) throws InterruptedException {
+        try {
+            var all = changes.leases(endpoint, settings.patience());
+            var gone = new HashSet<>(living.keySet());
+            gone.removeAll(all);
+            living.keySet().removeAll(gone);
+            gone.forEach(seen::remove);
+            gone.forEach(lease ->
+                    found.add(new LeaseGrant(lease, OptionalLong.empty(), clock.instant())));
+            listed.clear();
+            all.stream()
+                    .filter(lease -> seen.get(lease) != Answer.CURRENT)
+                    .sorted(Comparator.comparing(living::containsKey))
+                    .limit(LISTED_MAX)
+                    .forEach(listed::add);
+        } catch (EtcdException unanswered) {
+            LOG.atDebug().setCause(unanswered).log("leases were not listed");
+        }
+    }
+
+    private void askOfList(Connection connection, long lease) throws InterruptedException {
+        // A change may have named it meanwhile.
+        if (seen.put(lease, Answer.CURRENT) != Answer.CURRENT) {
+            var told = living.get(lease);
+            var grant = ask(connection, lease);
+            if (grant.seconds().isPresent() && !Objects.equals(told, living.get(lease))) {
+                found.add(grant);
+            }
+        }
+    }
+
+    private LeaseGrant ask(Connection connection, long lease) throws InterruptedException {
+        var seconds = OptionalLong.empty();
+        try {
+            seconds = changes.grantedSeconds(connection.endpoint(), lease, settings.patience());
+            if (seconds.isPresent()) {
+                living.put(lease, seconds.getAsLong());
+            } else {
+                seen.put(lease, Answer.DOUBTFUL);
+            }
+        } catch (EtcdException unanswered) {
+            // If it lives, the next list brings it up again.
+            seen.remove(lease);
+        }
+        return new LeaseGrant(lease, seconds, clock.instant());
+    }
+
+    /// Which member is followed at the moment.
+    @FunctionalInterface
+    interface Connection {
+        Endpoint endpoint() throws InterruptedException;
+    }
+}

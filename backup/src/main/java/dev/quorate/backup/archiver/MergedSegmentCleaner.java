@@ -1,0 +1,73 @@
+package dev.quorate.backup.archiver;
+
+import dev.quorate.OperatorException;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.log.LogCatalog.Entry;
+import dev.quorate.backup.repository.SnapshotUploader.Gate;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Collectors;
+
+/// Deletes segments from the store once merged ones hold their changes, too. Who has listed them
+/// may still be reading, so they go when that was so the time before already.
+final class MergedSegmentCleaner {
+    private static final Logger LOG = LoggerFactory.getLogger(MergedSegmentCleaner.class);
+    private static final Duration EVERY = Duration.ofMinutes(30);
+
+    private final ChangeLog log;
+    private final Gate gate;
+    private final Path directory;
+    private Set<Entry> before = Set.of();
+
+    /// @param directory for a segment that is being read
+    MergedSegmentCleaner(ChangeLog log, Gate gate, Path directory) {
+        this.log = log;
+        this.gate = gate;
+        this.directory = directory;
+    }
+
+    /// Works until interrupted.
+    void run() throws InterruptedException {
+        // A daemon begins with all its clusters at once, and each takes memory for its catalogue.
+        SegmentUploader.pause(
+                EVERY.multipliedBy(ThreadLocalRandom.current().nextInt(100)).dividedBy(100));
+        while (true) {
+            try {
+                tidy();
+            } catch (OperatorException | IOException refused) {
+                LOG.atDebug().setCause(refused).log("merged segments stay in the store as well");
+            }
+            SegmentUploader.pause(EVERY);
+        }
+    }
+
+    void tidy() throws IOException, InterruptedException {
+        var now = log.catalogue().replaced();
+        for (var merged : now.entrySet()) {
+            if (before.containsAll(merged.getValue()) && whole(merged.getKey())) {
+                for (var part : merged.getValue()) {
+                    gate.pass();
+                    log.delete(part);
+                }
+            }
+        }
+        before = now.values().stream().flatMap(List::stream).collect(Collectors.toSet());
+    }
+
+    /// Its parts are the only other copy.
+    private boolean whole(Entry merged) throws IOException {
+        var problem = log.inspect(merged, ScratchDirectory.at(directory));
+        problem.ifPresent(text ->
+                LOG.atWarn().addKeyValue("segment", merged.key()).log("a merged segment {}", text));
+        return problem.isEmpty();
+    }
+}

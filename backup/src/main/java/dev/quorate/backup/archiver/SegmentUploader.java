@@ -1,0 +1,97 @@
+package dev.quorate.backup.archiver;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.log.segment.LocalSegment;
+import dev.quorate.backup.repository.SnapshotUploader.Gate;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+
+/// Brings spooled segments into the store, in their order, for as long as it takes.
+final class SegmentUploader {
+    private static final Logger LOG = LoggerFactory.getLogger(SegmentUploader.class);
+    private static final Duration POLL = Duration.ofSeconds(1);
+    private static final Duration BACKOFF_LEAST = Duration.ofMillis(500);
+    private static final Duration BACKOFF_MOST = Duration.ofSeconds(15);
+
+    private final Spool spool;
+    private final ChangeLog log;
+    private final Gate gate;
+    private final ArchiverProgress progress;
+
+    SegmentUploader(Spool spool, ChangeLog log, Gate gate, ArchiverProgress progress) {
+        this.spool = spool;
+        this.log = log;
+        this.gate = gate;
+        this.progress = progress;
+    }
+
+    /// Works until interrupted.
+    void run() throws InterruptedException {
+        var backoff = BACKOFF_LEAST;
+        while (true) {
+            if (next(POLL)) {
+                backoff = BACKOFF_LEAST;
+            } else {
+                pause(backoff);
+                backoff = min(backoff.multipliedBy(2), BACKOFF_MOST);
+            }
+        }
+    }
+
+    /// Publishes the next one, when there is one in time.
+    ///
+    /// @return whether there is nothing to be tried again
+    boolean next(Duration wait) throws InterruptedException {
+        var next = spool.first(wait);
+        return next.isEmpty() || publish(next.get());
+    }
+
+    private boolean publish(LocalSegment next) throws InterruptedException {
+        try {
+            store(next);
+            return true;
+        } catch (OperatorException | IOException away) {
+            LOG.atDebug().addKeyValue("segment", next.name()).setCause(away).log("not published");
+            progress.refused(String.valueOf(away.getMessage()));
+            if (away instanceof OperatorException refused
+                    && refused.code() == ErrorCode.SPOOL_DAMAGED) {
+                // The next archiver goes on from what is whole.
+                progress.fail(refused);
+            }
+            return false;
+        }
+    }
+
+    /// For one who deals with trouble himself.
+    void store(LocalSegment next) throws IOException, InterruptedException {
+        gate.pass();
+        log.publish(next);
+        progress.published(next);
+        try {
+            spool.published(next);
+        } catch (IOException full) {
+            // The segment itself may take the room that the record needs.
+            spool.remove(next);
+            spool.published(next);
+        }
+        spool.remove(next);
+    }
+
+    static void pause(Duration duration) throws InterruptedException {
+        LockSupport.parkNanos(duration.toNanos());
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
+    }
+
+    static Duration min(Duration one, Duration other) {
+        return one.compareTo(other) < 0 ? one : other;
+    }
+}

@@ -1,0 +1,79 @@
+package dev.quorate.backup.archiver;
+
+import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.SnapshotUploader.Gate;
+import dev.quorate.backup.status.ChainKeys;
+import dev.quorate.backup.status.SpoolState;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ClusterRecord.State;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+
+/// Segments that an archiver could not store before it ended. To bring them into the store takes no
+/// member: the cluster may be lost by now, and they are the last that is known of it.
+public final class SpoolBacklog {
+    private final Spool spool;
+    private final SegmentUploader publication;
+
+    private SpoolBacklog(Spool spool, SegmentUploader publication) {
+        this.spool = spool;
+        this.publication = publication;
+    }
+
+    /// Looks what there is. Not while an archiver of the cluster runs.
+    ///
+    /// @param store stays the caller's to close
+    /// @param address where it is
+    /// @param gate is passed before each object that is put into the store, and may throw
+    /// @throws dev.quorate.OperatorException when the store does not answer, or the cluster's
+    ///   folder in it is another's
+    public static SpoolBacklog of(
+            Cluster cluster, BackupStore store, StoreAddress address, Gate gate, Instant now)
+            throws IOException, InterruptedException {
+        var signer = cluster.pki().signer();
+        var trusted = signer.verifyingKey();
+        var backups = BackupRepository.open(store, cluster.name());
+        backups.refuseOthers(cluster.record().uid(), trusted);
+        var log = ChangeLog.open(store, cluster.name(), trusted);
+        var spool = new Spool(SpoolState.directory(cluster.state()), address.identity());
+        var left = spool.leftovers(trusted);
+        if (!left.isEmpty()) {
+            var lineage = backups.lineages(trusted).current(left.getFirst().lineage());
+            var newest = log.newest(lineage).map(LogCatalog.Entry::segment);
+            var leftovers = new SpoolRecovery(spool, trusted);
+            var key = ChainKeys.of(cluster).of(lineage).key();
+            if (newest.isEmpty()) {
+                var elsewhere =
+                        leftovers.elsewhere(
+                                lineage, key, backups.catalogue().revisions(lineage), now);
+                if (elsewhere.isPresent()) {
+                    gate.pass();
+                    log.record(elsewhere.get(), signer);
+                }
+            }
+            leftovers.take(lineage, newest, key);
+        }
+        if (cluster.record().state() == State.DESTROYED) {
+            spool.addSetAside();
+        }
+        return new SpoolBacklog(
+                spool, new SegmentUploader(spool, log, gate, new ArchiverProgress(spool)));
+    }
+
+    /// Brings the next one into the store.
+    ///
+    /// @return whether there was one
+    public boolean next() throws IOException, InterruptedException {
+        var next = spool.first(Duration.ZERO);
+        if (next.isPresent()) {
+            publication.store(next.get());
+        }
+        return next.isPresent();
+    }
+}

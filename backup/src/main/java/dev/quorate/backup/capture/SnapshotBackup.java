@@ -1,0 +1,295 @@
+package dev.quorate.backup.capture;
+
+import dev.quorate.OperatorException;
+import dev.quorate.backup.capture.SnapshotCheck.Known;
+import dev.quorate.backup.capture.SnapshotDownload.Downloaded;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog.Unreadable;
+import dev.quorate.backup.catalog.ClusterManifest;
+import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
+import dev.quorate.backup.catalog.VerificationRecord;
+import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.LineageOrigin;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.SnapshotUploader.Draft;
+import dev.quorate.backup.repository.SnapshotUploader.Surroundings;
+import dev.quorate.backup.status.ArchiveEnd;
+import dev.quorate.backup.status.ArchiveWatermark;
+import dev.quorate.backup.status.ChainKeys;
+import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.Membership;
+import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.spec.codec.SpecWriter;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.LockManager.HeldLock;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.security.cert.CertificateEncodingException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// One backup, from choosing a member to the manifest in the store. Killed anywhere, it leaves no
+/// backup or a whole one, and running it again cleans up.
+public final class SnapshotBackup {
+    /// A healthy cluster answers at once; on a busy machine a member may need its time, and nobody
+    /// is helped by a backup that was not taken.
+    private static final Duration OBSERVE_DEADLINE = Duration.ofSeconds(10);
+
+    private final Cluster cluster;
+    private final BackupRepository backups;
+    private final String toolVersion;
+    private final InstantSource clock;
+    private final TransferListener listener;
+
+    public SnapshotBackup(
+            Cluster cluster,
+            BackupRepository backups,
+            String toolVersion,
+            InstantSource clock,
+            TransferListener listener) {
+        this.cluster = cluster;
+        this.backups = backups;
+        this.toolVersion = toolVersion;
+        this.clock = clock;
+        this.listener = listener;
+    }
+
+    /// What came of it.
+    ///
+    /// @param proof of what members of the cluster said; empty when none could tell
+    /// @param warnings what a person should know although there is a backup
+    /// @param damaged of the first member whose snapshot was not sound, so that another was asked;
+    ///   empty when there was none
+    public record Captured(
+            Manifest manifest,
+            Optional<VerificationRecord> proof,
+            List<String> warnings,
+            Optional<OperatorException> damaged) {}
+
+    /// @param hold of the role `BACKUP`
+    /// @param store the store's address, for the record of the last backup
+    public Captured run(HeldLock hold, StoreAddress store)
+            throws IOException, InterruptedException {
+        var begun = clock.instant();
+        var record = cluster.record();
+        var signer = cluster.pki().signer();
+        backups.refuseOthers(record.uid(), signer.verifyingKey());
+        var recipients = new AgeRecipients(cluster.spec().backup().recipients());
+        recipients.check();
+        var recovery = new AgeRecipients(cluster.spec().backup().escrow());
+        recovery.check();
+        var view = cluster.observe(OBSERVE_DEADLINE);
+        var candidates = SourceSelector.order(view, cluster.name());
+        var membership = view.membership().orElseThrow();
+        var lineage =
+                backups.lineages(signer.verifyingKey())
+                        .current(LineageId.of(membership.clusterId(), record.incarnation()));
+        var scratch = ScratchDirectory.at(cluster.state().scratch());
+        // The archive goes on while a snapshot is taken.
+        var newest = backups.log(signer.verifyingKey()).newest(lineage);
+        long archived =
+                Math.max(archivedFromHere(lineage), newest.map(LogCatalog.Entry::last).orElse(0L));
+        var end =
+                newest.isPresent()
+                        ? ArchiveEnd.of(
+                                backups.log(signer.verifyingKey()),
+                                newest.get(),
+                                ChainKeys.known(cluster.state()).apply(lineage),
+                                scratch.file())
+                        : Optional.<ArchiveEnd>empty();
+        scratch.require(databaseBytes(view) * 6 / 5);
+        var strange = claim(hold, record, membership, lineage, signer);
+        var warnings = new ArrayList<String>();
+        strange.ifPresent(card ->
+                warnings.add(
+                        "%s was not this cluster's, and was written anew: %s"
+                                .formatted(card.object(), card.reason())));
+        if (recovery.any()) {
+            hold.check();
+            backups.keepEscrow(cluster.state(), recovery).ifPresent(warnings::add);
+        }
+        var file = scratch.file();
+        try {
+            var download = new SnapshotDownload(cluster.name(), cluster.etcd(), clock, listener);
+            var sampling = new SnapshotHashCheck(cluster.etcd(), clock);
+            var known = new Known(earlier(lineage), archived, end, signer.verifyingKey(), view);
+            var purpose =
+                    new Purpose(
+                            record.uid(),
+                            lineage,
+                            "%016x".formatted(membership.clusterId()),
+                            recipients,
+                            signer,
+                            hold);
+            var stored =
+                    download.to(
+                            file,
+                            candidates,
+                            snapshot ->
+                                    store(
+                                            snapshot,
+                                            new SnapshotCheck(download, snapshot, sampling, known),
+                                            purpose));
+            var manifest = stored.manifest();
+            var proof = prove(manifest, stored.proof(), signer);
+            LatestBackup.write(
+                    cluster.state(),
+                    manifest,
+                    proof,
+                    Duration.between(begun, clock.instant()),
+                    store,
+                    backups.location(manifest));
+            warnings.addAll(download.warnings());
+            return new Captured(manifest, proof, warnings, download.damaged());
+        } finally {
+            Files.deleteIfExists(file);
+        }
+    }
+
+    /// What a snapshot is taken for.
+    private record Purpose(
+            String clusterUid,
+            LineageId lineage,
+            String clusterId,
+            AgeRecipients recipients,
+            SigningKey signer,
+            HeldLock hold) {}
+
+    private record Stored(Manifest manifest, Optional<Sampled> proof) {}
+
+    private Stored store(Downloaded snapshot, SnapshotCheck check, Purpose purpose)
+            throws IOException, InterruptedException {
+        var draft =
+                new Draft(
+                        purpose.clusterUid(),
+                        purpose.lineage(),
+                        purpose.clusterId(),
+                        snapshot.etcdVersion(),
+                        snapshot.source(),
+                        snapshot.revision(),
+                        toolVersion,
+                        snapshot.takenAt(),
+                        purpose.recipients(),
+                        check);
+        var manifest =
+                backups.publish(
+                        snapshot.file(),
+                        draft,
+                        purpose.signer(),
+                        new Surroundings(purpose.hold()::check, clock, listener));
+        return new Stored(manifest, check.proof());
+    }
+
+    private Optional<VerificationRecord> prove(
+            Manifest manifest, Optional<Sampled> sampled, SigningKey signer)
+            throws IOException, InterruptedException {
+        if (sampled.isEmpty()) {
+            return Optional.empty();
+        }
+        var proof =
+                new VerificationRecord(
+                        manifest.id(),
+                        manifest.lineage(),
+                        manifest.stored(),
+                        VerificationLevel.HASHKV,
+                        Optional.empty(),
+                        Optional.of(sampled.get()),
+                        toolVersion,
+                        clock.instant().truncatedTo(ChronoUnit.MILLIS));
+        backups.record(proof, signer);
+        return Optional.of(proof);
+    }
+
+    private static long databaseBytes(ClusterView view) {
+        return view.hosts().stream()
+                .flatMap(at -> at.answered().stream())
+                .mapToLong(Answered::dbSize)
+                .max()
+                .orElse(0);
+    }
+
+    /// What the store shows may be less than this manager has archived.
+    private long archivedFromHere(LineageId lineage) throws IOException {
+        return ArchiveWatermark.read(cluster.state())
+                .filter(mark -> mark.lineage().equals(lineage.text()))
+                .map(ArchiveWatermark::revision)
+                .orElse(0L);
+    }
+
+    private List<Backup> earlier(LineageId lineage) throws IOException {
+        return backups.catalogue().backups().stream()
+                .filter(backup -> backup.lineage().equals(lineage))
+                .toList();
+    }
+
+    private Optional<Unreadable> claim(
+            HeldLock hold,
+            ClusterRecord record,
+            Membership membership,
+            LineageId lineage,
+            SigningKey signer)
+            throws IOException, InterruptedException {
+        var now = clock.instant();
+        var pki = cluster.pki();
+        hold.check();
+        var strange =
+                backups.claim(
+                        new ClusterManifest(
+                                cluster.name(),
+                                record.uid(),
+                                lineage,
+                                SpecWriter.yaml(cluster.spec()),
+                                membership.members().stream()
+                                        .map(member ->
+                                                new ClusterManifest.Member(
+                                                        member.name(),
+                                                        member.id(),
+                                                        member.peerUrls()))
+                                        .toList(),
+                                Map.of(
+                                        "peer", pem(pki.peerAuthorityCertificate()),
+                                        "client", pem(pki.clientAuthorityCertificate())),
+                                now),
+                        signer);
+        hold.check();
+        backups.openLineage(
+                new LineageManifest(
+                        lineage,
+                        record.incarnation(),
+                        "%016x".formatted(membership.clusterId()),
+                        LineageOrigin.parse(record.origin()),
+                        record.createdAt()),
+                signer);
+        return strange;
+    }
+
+    private static String pem(X509Certificate certificate) {
+        try {
+            return "-----BEGIN CERTIFICATE-----\n%s\n-----END CERTIFICATE-----\n"
+                    .formatted(
+                            Base64.getMimeEncoder(64, new byte[] {'\n'})
+                                    .encodeToString(certificate.getEncoded()));
+        } catch (CertificateEncodingException e) {
+            throw new IllegalStateException("a certificate without its encoding", e);
+        }
+    }
+}

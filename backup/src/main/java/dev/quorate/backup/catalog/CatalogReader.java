@@ -1,0 +1,214 @@
+package dev.quorate.backup.catalog;
+
+import dev.quorate.backup.catalog.Catalog.Orphan;
+import dev.quorate.backup.catalog.Catalog.Unreadable;
+import dev.quorate.backup.catalog.RepositoryLayout.Place;
+import dev.quorate.backup.format.DocumentException;
+import dev.quorate.backup.format.SignatureStatus;
+import dev.quorate.backup.format.SignedJson;
+import dev.quorate.backup.format.SmallObject;
+import dev.quorate.backup.format.UnreadableException;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.StoredObject;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Gatherers;
+
+/// Makes a catalogue out of two listings and the manifests that they show.
+public final class CatalogReader {
+    static final int READS_AT_ONCE = 8;
+
+    private final BackupStore store;
+    private final RepositoryLayout layout;
+
+    public CatalogReader(BackupStore store, RepositoryLayout layout) {
+        this.store = store;
+        this.layout = layout;
+    }
+
+    /// Where the objects of one backup are, as a listing shows them.
+    private record Found(Place place, Map<String, StoredObject> parts) {}
+
+    /// What became of reading one manifest.
+    private sealed interface Read {
+        /// @param hold what is wrong with its hold
+        record Usable(Backup backup, Optional<Unreadable> hold) implements Read {}
+
+        record Unusable(Unreadable why) implements Read {}
+
+        /// It was deleted since it was listed.
+        record Gone() implements Read {}
+    }
+
+    public Catalog read() throws IOException {
+        var proofs = proofNames();
+        var withManifest = new ArrayList<Found>();
+        var orphans = new ArrayList<Orphan>();
+        for (var found : folders()) {
+            if (found.parts().containsKey(RepositoryLayout.MANIFEST)) {
+                withManifest.add(found);
+                continue;
+            }
+            for (var name : List.of(RepositoryLayout.DATA, RepositoryLayout.SEALED_DATA)) {
+                var data = found.parts().get(name);
+                if (data != null) {
+                    orphans.add(new Orphan(data.key(), data.bytes(), data.modified()));
+                }
+            }
+        }
+        var backups = new ArrayList<Backup>();
+        var unreadable = new ArrayList<Unreadable>();
+        try (var reads =
+                withManifest.stream()
+                        .gather(
+                                Gatherers.mapConcurrent(
+                                        READS_AT_ONCE, found -> read(found, proofs)))) {
+            reads.forEach(read -> {
+                switch (read) {
+                    case Read.Usable(var backup, var hold) -> {
+                        backups.add(backup);
+                        hold.ifPresent(unreadable::add);
+                    }
+                    case Read.Unusable(var why) -> unreadable.add(why);
+                    case Read.Gone _ -> {}
+                }
+            });
+        } catch (UncheckedIOException failed) {
+            throw failed.getCause();
+        }
+        return new Catalog(layout.cluster(), backups, orphans, unreadable);
+    }
+
+    private List<Found> folders() throws IOException {
+        var folders = new TreeMap<String, Found>();
+        try (var objects = store.list(layout.snapshots())) {
+            objects.forEach(object ->
+                    RepositoryLayout.place(object.key(), layout.snapshots())
+                            .ifPresent(place ->
+                                    folders.computeIfAbsent(
+                                                    place.lineage() + "/" + place.id().folder(),
+                                                    _ -> new Found(place, new HashMap<>()))
+                                            .parts()
+                                            .put(place.name(), object)));
+        }
+        return List.copyOf(folders.values());
+    }
+
+    private Map<String, VerificationRecordNames> proofNames() throws IOException {
+        var names = new HashMap<String, VerificationRecordNames>();
+        try (var objects = store.list(layout.proofs())) {
+            objects.forEach(object ->
+                    RepositoryLayout.place(object.key(), layout.proofs())
+                            .ifPresent(place ->
+                                    names.computeIfAbsent(
+                                                    place.lineage() + "/" + place.id().folder(),
+                                                    _ -> new VerificationRecordNames())
+                                            .add(object.key())));
+        }
+        return names;
+    }
+
+    private Read read(Found found, Map<String, VerificationRecordNames> proofs) {
+        var place = found.place();
+        var key = layout.manifest(place.lineage(), place.id());
+        try {
+            var json = SignedJson.read(SmallObject.read(store, key));
+            var manifest = ManifestFormat.read(json.fields());
+            if (!manifest.cluster().equals(layout.cluster())
+                    || !manifest.lineage().equals(place.lineage())
+                    || !manifest.id().equals(place.id())) {
+                return new Read.Unusable(
+                        new Unreadable(
+                                key,
+                                "it is the manifest of %s of cluster %s, in another's place"
+                                        .formatted(manifest.id(), manifest.cluster())));
+            }
+            var names = proofs.get(place.lineage() + "/" + place.id().folder());
+            var hold = hold(found, json.signing());
+            return new Read.Usable(
+                    new Backup(
+                            manifest,
+                            json.signing(),
+                            names == null ? List.of() : proofs(names, manifest, json.signing()),
+                            hold.counts(),
+                            complete(found, manifest)),
+                    hold.problem().map(why -> new Unreadable(holdKey(place), why)));
+        } catch (DocumentException unusable) {
+            return new Read.Unusable(new Unreadable(key, String.valueOf(unusable.getMessage())));
+        } catch (UnreadableException lost) {
+            return new Read.Unusable(
+                    new Unreadable(key, "it cannot be read: " + lost.getMessage()));
+        } catch (NoSuchFileException deleted) {
+            return new Read.Gone();
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    private RetentionHold hold(Found found, SignatureStatus signing) throws IOException {
+        if (!found.parts().containsKey(RepositoryLayout.HOLD)) {
+            return RetentionHold.NONE;
+        }
+        return signing instanceof SignatureStatus.Signed(var owner)
+                ? RetentionHold.read(store, holdKey(found.place()), found.place().id(), owner)
+                : new RetentionHold(true, Optional.empty());
+    }
+
+    private ObjectKey holdKey(Place place) {
+        return layout.part(place.lineage(), place.id(), RepositoryLayout.HOLD);
+    }
+
+    /// Data is there before its manifest, but a listing is not made in one moment.
+    private boolean complete(Found found, Manifest manifest) throws IOException {
+        var data = layout.data(manifest);
+        return found.parts().values().stream().anyMatch(part -> part.key().equals(data))
+                || store.find(data).isPresent();
+    }
+
+    private List<VerificationRecord> proofs(
+            VerificationRecordNames names, Manifest manifest, SignatureStatus signing)
+            throws IOException {
+        // One may be the first of several rows, and is read once.
+        var read = new LinkedHashMap<ObjectKey, Optional<VerificationRecord>>();
+        for (var row : names.rows()) {
+            for (var key : row) {
+                if (!read.containsKey(key)) {
+                    read.put(key, proof(key, manifest, signing));
+                }
+                if (read.getOrDefault(key, Optional.empty()).isPresent()) {
+                    break;
+                }
+            }
+        }
+        return read.values().stream().flatMap(Optional::stream).toList();
+    }
+
+    /// A proof counts when the one who signed the backup signed it too, about the same bytes.
+    private Optional<VerificationRecord> proof(
+            ObjectKey key, Manifest manifest, SignatureStatus signing) throws IOException {
+        try {
+            var json = SignedJson.read(SmallObject.read(store, key));
+            var proof = VerificationRecord.read(json.fields());
+            return signing instanceof SignatureStatus.Signed(var signer)
+                            && json.signing().by(signer)
+                            && proof.id().equals(manifest.id())
+                            && proof.lineage().equals(manifest.lineage())
+                            && proof.stored().equals(manifest.stored())
+                            && layout.isPlaceOf(proof, key)
+                    ? Optional.of(proof)
+                    : Optional.empty();
+        } catch (DocumentException | UnreadableException | NoSuchFileException unusable) {
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,74 @@
+package dev.quorate.backup.catalog;
+
+import dev.quorate.backup.format.DocumentException;
+import dev.quorate.backup.format.SignedJson;
+import dev.quorate.backup.format.SmallObject;
+import dev.quorate.backup.format.UnreadableException;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.backup.store.PutCondition;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.certs.VerifyingKey;
+
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/// The restores for practice that a store remembers.
+public final class DrillRecords {
+    private final BackupStore store;
+    private final RepositoryLayout layout;
+
+    private DrillRecords(BackupStore store, RepositoryLayout layout) {
+        this.store = store;
+        this.layout = layout;
+    }
+
+    /// Nothing is asked of the store yet, and closing it is left to the caller.
+    public static DrillRecords open(BackupStore store, String cluster) {
+        return new DrillRecords(store, new RepositoryLayout(cluster));
+    }
+
+    public void record(DrillRecord drill, SigningKey key) throws IOException, InterruptedException {
+        store.put(
+                layout.drill(drill),
+                ObjectSource.of(SignedJson.write(drill.fields(), key)),
+                PutCondition.IF_ABSENT);
+    }
+
+    /// The newest ones, the newest first. What the cluster's key did not sign is left out.
+    ///
+    /// @param most how many to read
+    public List<DrillRecord> newest(VerifyingKey trusted, int most) throws IOException {
+        var keys = new ArrayList<ObjectKey>();
+        try (var objects = store.list(layout.proofs())) {
+            objects.forEach(object -> {
+                if (layout.drillTime(object.key()).isPresent()) {
+                    keys.add(object.key());
+                }
+            });
+        }
+        keys.sort(
+                Comparator.comparing((ObjectKey key) -> layout.drillTime(key).orElseThrow())
+                        .reversed());
+        var drills = new ArrayList<DrillRecord>();
+        for (var key : keys) {
+            if (drills.size() == most) {
+                break;
+            }
+            try {
+                var json = SignedJson.read(SmallObject.read(store, key));
+                var drill = DrillRecord.read(json.fields());
+                if (json.signing().by(trusted) && layout.drill(drill).equals(key)) {
+                    drills.add(drill);
+                }
+            } catch (DocumentException | UnreadableException | NoSuchFileException unusable) {
+                // Somebody else's, damaged, or of a newer format: it says nothing here.
+            }
+        }
+        return drills;
+    }
+}

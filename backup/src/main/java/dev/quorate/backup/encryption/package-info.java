@@ -1,0 +1,5 @@
+/// Encrypts and decrypts backups in the age format.
+@NullMarked
+package dev.quorate.backup.encryption;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,88 @@
+package dev.quorate.backup.format;
+
+import dev.quorate.OperatorException;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ObjectKey;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.file.NoSuchFileException;
+import java.util.Optional;
+
+/// An object as its store gives it. Where a store answers and one place cannot be read, a disk has
+/// lost it: that is damage of this object, and no trouble with the store, which has others.
+public final class StoredInput extends InputStream {
+    private static final int AGAIN_BYTES = 64 << 10;
+
+    private final BackupStore store;
+    private final ObjectKey key;
+    private final InputStream in;
+    private long position;
+
+    private StoredInput(BackupStore store, ObjectKey key, InputStream in, long position) {
+        this.store = store;
+        this.key = key;
+        this.in = in;
+        this.position = position;
+    }
+
+    /// @throws UnreadableException when it is there and cannot be read; reading throws it too
+    /// @throws NoSuchFileException when it is not there
+    public static StoredInput open(BackupStore store, ObjectKey key, long offset)
+            throws IOException {
+        try {
+            return new StoredInput(store, key, store.open(key, offset), offset);
+        } catch (NoSuchFileException gone) {
+            throw gone;
+        } catch (IOException | OperatorException failed) {
+            var damage = damage(store, key, offset, failed);
+            if (damage.isPresent()) {
+                throw damage.get();
+            }
+            throw failed;
+        }
+    }
+
+    @Override
+    public int read() throws IOException {
+        var one = new byte[1];
+        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+    }
+
+    @Override
+    public int read(byte[] buffer, int offset, int length) throws IOException {
+        try {
+            int read = in.read(buffer, offset, length);
+            position += Math.max(read, 0);
+            return read;
+        } catch (IOException | OperatorException failed) {
+            var damage = damage(store, key, position, failed);
+            if (damage.isPresent()) {
+                throw damage.get();
+            }
+            throw failed;
+        }
+    }
+
+    /// What fails at the same place again, from a store that is there, has not failed by chance.
+    private static Optional<UnreadableException> damage(
+            BackupStore store, ObjectKey key, long at, Exception failure) throws IOException {
+        if (failure instanceof ClosedByInterruptException
+                || Thread.currentThread().isInterrupted()
+                || store.find(key).isEmpty()) {
+            return Optional.empty();
+        }
+        try (var again = store.open(key, at)) {
+            var _ = again.readNBytes(AGAIN_BYTES);
+            return Optional.empty();
+        } catch (IOException | OperatorException still) {
+            return Optional.of(new UnreadableException(at, failure));
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        in.close();
+    }
+}

@@ -1,0 +1,5 @@
+/// Identifiers, signed JSON and stream helpers that all repository formats share.
+@NullMarked
+package dev.quorate.backup.format;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,329 @@
+package dev.quorate.backup.inspect;
+
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.LineageOrigin;
+import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.log.LogCatalog.Run;
+import dev.quorate.backup.log.RecoveryWindow.Hole;
+import dev.quorate.backup.log.segment.Segment;
+import dev.quorate.certs.VerifyingKey;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/// Where the history of a cluster is kept, lineage by lineage, and where it is not kept at all.
+///
+/// @param chapters the lineage that began first comes first
+public record Timeline(List<Chapter> chapters) {
+    /// The revision of the first change that a cluster can make.
+    private static final long FIRST_CHANGE = 2;
+
+    public Timeline {
+        chapters = List.copyOf(chapters);
+    }
+
+    /// @param notBefore the earliest time
+    /// @param notAfter the latest time
+    public record Made(Instant notBefore, Instant notAfter) {}
+
+    /// One lineage.
+    ///
+    /// @param origin where its data comes from, when it was restored or rolled back
+    /// @param stretches from its first known revision to its last, each the successor of the one
+    ///   before
+    /// @param snapshots whose times contradict no other's, by revision
+    public record Chapter(
+            LineageId lineage,
+            Optional<LineageOrigin> origin,
+            List<RevisionRange> stretches,
+            List<Manifest> snapshots) {
+        public Chapter {
+            stretches = List.copyOf(stretches);
+            snapshots = List.copyOf(snapshots);
+        }
+
+        /// When a revision of a stretch was made. A snapshot that has not got so far was taken
+        /// before, and one that has it later. Where they contradict each other, the clock was wrong
+        /// at one of them, and only the stretch tells.
+        public Made made(long revision, RevisionRange in) {
+            var notBefore = notBefore(revision, in);
+            var notAfter = notAfter(revision, in);
+            return notBefore.isAfter(notAfter)
+                    ? new Made(in.notBefore(), in.notAfter())
+                    : new Made(notBefore, notAfter);
+        }
+
+        private Instant notBefore(long revision, RevisionRange in) {
+            return Stream.concat(
+                            Stream.of(in.notBefore()),
+                            snapshots.stream()
+                                    .filter(snapshot -> snapshot.revision() < revision)
+                                    .map(Manifest::takenAt))
+                    .max(Comparator.naturalOrder())
+                    .orElseThrow();
+        }
+
+        private Instant notAfter(long revision, RevisionRange in) {
+            return Stream.concat(
+                            Stream.of(in.notAfter()),
+                            snapshots.stream()
+                                    .filter(snapshot -> snapshot.revision() >= revision)
+                                    .map(Manifest::takenAt))
+                    .min(Comparator.naturalOrder())
+                    .orElseThrow();
+        }
+
+        public long last() {
+            return stretches.getLast().last();
+        }
+
+        public Instant begins() {
+            return stretches.getFirst().notAfter();
+        }
+    }
+
+    /// @param cards how each lineage began, as far as that is recorded
+    /// @param trusted whose snapshots count
+    /// @param now by when all had been made
+    public static Timeline of(
+            Catalog backups,
+            LogCatalog log,
+            List<LineageManifest> cards,
+            VerifyingKey trusted,
+            Instant now) {
+        var bases = backups.backups().stream().filter(backup -> backup.choosable(trusted)).toList();
+        var runs = log.runs();
+        var lineages = new TreeSet<LineageId>();
+        bases.forEach(base -> lineages.add(base.lineage()));
+        runs.forEach(run -> lineages.add(run.lineage()));
+        return new Timeline(
+                lineages.stream()
+                        .map(lineage ->
+                                new Weaver(lineage, bases, runs, log, now)
+                                        .chapter(origin(cards, lineage)))
+                        .filter(chapter -> !chapter.stretches().isEmpty())
+                        .sorted(
+                                Comparator.comparing(Chapter::begins)
+                                        .thenComparing(Chapter::lineage))
+                        .toList());
+    }
+
+    private static Optional<LineageOrigin> origin(List<LineageManifest> cards, LineageId lineage) {
+        return cards.stream()
+                .filter(card -> card.lineage().equals(lineage))
+                .findFirst()
+                .flatMap(LineageManifest::origin);
+    }
+
+    /// Lays the stretches of one lineage end to end.
+    private static final class Weaver {
+        private final LineageId lineage;
+        private final List<Manifest> bases;
+        private final List<Run> runs;
+        private final List<Gap> gaps;
+        private final List<Hole> damaged;
+        private final Instant now;
+
+        /// Snapshots of which no other tells that the clock was wrong.
+        private final List<Manifest> timely;
+
+        private final List<RevisionRange> stretches = new ArrayList<>();
+
+        /// When the last change of the stretches so far had been made for all that is known.
+        private Instant reached = Instant.EPOCH;
+
+        Weaver(LineageId lineage, List<Backup> bases, List<Run> runs, LogCatalog log, Instant now) {
+            this.lineage = lineage;
+            this.now = now;
+            this.bases =
+                    bases.stream()
+                            .map(Backup::manifest)
+                            .filter(base -> base.lineage().equals(lineage))
+                            .sorted(Comparator.comparingLong(Manifest::revision))
+                            .toList();
+            this.timely = this.bases.stream().filter(this::isTimely).toList();
+            this.runs =
+                    runs.stream()
+                            .filter(run -> run.lineage().equals(lineage))
+                            .sorted(Comparator.comparingLong(Run::first))
+                            .toList();
+            this.gaps = log.gaps().stream().filter(gap -> gap.lineage().equals(lineage)).toList();
+            this.damaged =
+                    log.alarming().stream()
+                            .flatMap(object -> object.revisions().stream())
+                            .filter(of -> of.lineage().equals(lineage))
+                            .toList();
+        }
+
+        Chapter chapter(Optional<LineageOrigin> origin) {
+            long next = origin.isPresent() ? firstKnown() : FIRST_CHANGE;
+            for (var run : runs) {
+                next = snapshots(next, run.first() - 1);
+                if (run.last() >= next) {
+                    stretches.add(logged(run, next));
+                    next = run.last() + 1;
+                }
+            }
+            long last = bases.stream().mapToLong(Manifest::revision).max().orElse(0);
+            next = snapshots(next, last);
+            long promised = damaged.stream().mapToLong(Hole::last).max().orElse(0);
+            if (promised >= next && !stretches.isEmpty()) {
+                stretches.add(missing(next, promised));
+            }
+            return new Chapter(lineage, origin, stretches, timely);
+        }
+
+        /// One from the future tells nothing of others.
+        private boolean isTimely(Manifest base) {
+            return !base.takenAt().isAfter(now)
+                    && bases.stream()
+                            .filter(other -> !other.takenAt().isAfter(now))
+                            .noneMatch(other -> contradict(base, other));
+        }
+
+        /// Whether the one with more revisions was taken earlier.
+        private static boolean contradict(Manifest one, Manifest other) {
+            return Long.compare(one.revision(), other.revision())
+                            * one.takenAt().compareTo(other.takenAt())
+                    < 0;
+        }
+
+        /// Of a lineage that goes on with revisions of another, or far above them. What is known to
+        /// be missing was there.
+        private long firstKnown() {
+            return Math.min(
+                    firstKept(),
+                    // Retention counts from the first revision that there can be.
+                    gaps.stream()
+                            .filter(gap -> !gap.intended())
+                            .mapToLong(gap -> Math.max(FIRST_CHANGE, gap.first()))
+                            .min()
+                            .orElse(Long.MAX_VALUE));
+        }
+
+        private long firstKept() {
+            long logged = runs.isEmpty() ? Long.MAX_VALUE : runs.getFirst().first();
+            return bases.stream().mapToLong(Weaver::historyFrom).reduce(logged, Math::min);
+        }
+
+        /// The first revision of which a snapshot still has every change.
+        private static long historyFrom(Manifest base) {
+            return Math.max(FIRST_CHANGE, base.compactRevision() + 1);
+        }
+
+        private RevisionRange logged(Run run, long first) {
+            var segments = run.segments().stream().map(LogCatalog.Entry::segment).toList();
+            // Its clock may have run ahead.
+            reached =
+                    Stream.concat(
+                                    Stream.of(now, segments.getLast().notAfter()),
+                                    timely.stream()
+                                            .filter(base -> base.revision() > run.last())
+                                            .map(Manifest::takenAt))
+                            .min(Comparator.naturalOrder())
+                            .orElseThrow();
+            return new RevisionRange.Logged(
+                    lineage,
+                    first,
+                    run.last(),
+                    Collections.min(segments.stream().map(Segment::notBefore).toList()),
+                    Collections.max(segments.stream().map(Segment::notAfter).toList()));
+        }
+
+        /// Fills a hole in the log with what snapshots have.
+        ///
+        /// @return the first revision behind it
+        private long snapshots(long first, long last) {
+            long next = first;
+            while (next <= last) {
+                long at = next;
+                var base =
+                        bases.stream()
+                                .filter(one -> historyFrom(one) <= at && at <= one.revision())
+                                .max(Comparator.comparingLong(Manifest::revision));
+                long end =
+                        base.isPresent()
+                                ? Math.min(last, base.get().revision())
+                                : bases.stream()
+                                        .filter(one -> one.revision() >= at)
+                                        .mapToLong(Weaver::historyFrom)
+                                        .filter(from -> from > at && from <= last)
+                                        .map(from -> from - 1)
+                                        .min()
+                                        .orElse(last);
+                stretches.add(base.isPresent() ? stored(base.get(), at, end) : missing(at, end));
+                next = end + 1;
+            }
+            return Math.max(first, next);
+        }
+
+        private RevisionRange stored(Manifest base, long first, long last) {
+            var before = reached;
+            if (timely.contains(base) && !base.takenAt().isBefore(before)) {
+                reached = base.takenAt();
+                return new RevisionRange.Stored(lineage, first, last, before, reached, base);
+            }
+            var after = timeAfter(last).orElse(now);
+            return new RevisionRange.Stored(lineage, first, last, before, after, base);
+        }
+
+        private RevisionRange missing(long first, long last) {
+            var reasons =
+                    Stream.concat(
+                                    gaps.stream()
+                                            .filter(gap ->
+                                                    gap.first() <= last && gap.last() >= first)
+                                            .map(Gap::reason),
+                                    damaged.stream()
+                                            .filter(of -> of.first() <= last && of.last() >= first)
+                                            .flatMap(of -> of.reasons().stream())
+                                            .map("the segment that had them "::concat))
+                            .distinct()
+                            .toList();
+            return new RevisionRange.Missing(
+                    lineage,
+                    first,
+                    last,
+                    reached,
+                    timeAfter(last).orElse(Instant.MAX),
+                    otherwise(reasons, first));
+        }
+
+        private List<String> otherwise(List<String> reasons, long first) {
+            if (!reasons.isEmpty()) {
+                return reasons;
+            }
+            return List.of(
+                    first == FIRST_CHANGE
+                            ? "etcd had compacted them before anything was archived"
+                            : "no segment has them, and no snapshot was taken before etcd compacted"
+                                    + " them");
+        }
+
+        /// When what comes after a revision is known to have been there.
+        private Optional<Instant> timeAfter(long revision) {
+            var logged =
+                    runs.stream()
+                            .filter(run -> run.first() > revision)
+                            .map(run -> run.segments().getFirst().segment().notAfter());
+            var taken =
+                    timely.stream()
+                            .filter(base -> base.revision() >= revision)
+                            .map(Manifest::takenAt);
+            return Stream.concat(logged, taken)
+                    .filter(time -> !time.isBefore(reached))
+                    .min(Comparator.naturalOrder());
+        }
+    }
+}

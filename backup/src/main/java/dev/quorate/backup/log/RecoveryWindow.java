@@ -1,0 +1,217 @@
+package dev.quorate.backup.log;
+
+import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.LogCatalog.Run;
+import dev.quorate.certs.VerifyingKey;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.BinaryOperator;
+import java.util.stream.Collectors;
+
+/// Which revisions can be brought back: ranges, and between them holes that have names. Made of
+/// what snapshots and log say in the store.
+///
+/// @param ranges by lineage and revision, none touching another of its lineage
+/// @param holes between the ranges of one lineage
+public record RecoveryWindow(List<Range> ranges, List<Hole> holes) {
+    public RecoveryWindow {
+        ranges = List.copyOf(ranges);
+        holes = List.copyOf(holes);
+    }
+
+    /// @param bases revisions of the snapshots that it rests on, ascending
+    /// @param until when its last revision had been received, or its snapshot been taken
+    public record Range(LineageId lineage, long first, long last, List<Long> bases, Instant until) {
+        public Range {
+            bases = List.copyOf(bases);
+        }
+
+        public boolean contains(long revision) {
+            return first <= revision && revision <= last;
+        }
+    }
+
+    /// @param reasons why, as recorded; empty when nobody recorded any, which means that objects
+    ///   were lost or deleted
+    public record Hole(LineageId lineage, long first, long last, List<String> reasons) {
+        public Hole {
+            reasons = List.copyOf(reasons);
+        }
+
+        /// Whether nobody needs those revisions any more, whatever else they are missing for.
+        public boolean intended() {
+            return reasons.contains(Gap.RETENTION);
+        }
+    }
+
+    /// @param trusted whose snapshots count
+    public static RecoveryWindow of(Catalog backups, LogCatalog log, VerifyingKey trusted) {
+        var bases = backups.backups().stream().filter(backup -> backup.choosable(trusted)).toList();
+        var runs = log.runs();
+        var lineages = new TreeSet<LineageId>();
+        bases.forEach(base -> lineages.add(base.lineage()));
+        var ranges = new ArrayList<Range>();
+        var holes = new ArrayList<Hole>();
+        for (var lineage : lineages) {
+            var joined =
+                    join(
+                            bases.stream()
+                                    .filter(base -> base.lineage().equals(lineage))
+                                    .map(base -> reach(base.manifest(), runs))
+                                    .sorted(Comparator.comparingLong(Range::first))
+                                    .toList());
+            ranges.addAll(joined);
+            for (int i = 1; i < joined.size(); i++) {
+                holes.addAll(
+                        holes(
+                                lineage,
+                                joined.get(i - 1).last() + 1,
+                                joined.get(i).first() - 1,
+                                log.gaps()));
+            }
+        }
+        return new RecoveryWindow(ranges, holes);
+    }
+
+    /// From one snapshot: back to where its history was compacted, and on as far as the log goes.
+    private static Range reach(Manifest base, List<Run> runs) {
+        long first = Math.max(1, base.compactRevision());
+        var on =
+                runs.stream()
+                        .filter(run ->
+                                run.lineage().equals(base.lineage())
+                                        && run.continues(base.revision()))
+                        .max(Comparator.comparingLong(Run::last));
+        var bases = List.of(base.revision());
+        return on.isPresent() && on.get().last() > base.revision()
+                ? new Range(
+                        base.lineage(),
+                        first,
+                        on.get().last(),
+                        bases,
+                        on.get().segments().getLast().segment().notAfter())
+                : new Range(base.lineage(), first, base.revision(), bases, base.takenAt());
+    }
+
+    private static List<Range> join(List<Range> sorted) {
+        var joined = new ArrayList<Range>();
+        for (var range : sorted) {
+            var before = joined.isEmpty() ? Optional.<Range>empty() : Optional.of(joined.getLast());
+            if (before.isEmpty() || before.get().last() + 1 < range.first()) {
+                joined.add(range);
+            } else {
+                joined.set(joined.size() - 1, join(before.get(), range));
+            }
+        }
+        return joined;
+    }
+
+    private static Range join(Range one, Range other) {
+        var bases = new TreeSet<>(one.bases());
+        bases.addAll(other.bases());
+        var farther = one.last() >= other.last() ? one : other;
+        return new Range(
+                one.lineage(), one.first(), farther.last(), List.copyOf(bases), farther.until());
+    }
+
+    /// What lies between two ranges, parted where other reasons begin: a gap that was recorded says
+    /// nothing of what was lost beside it.
+    private static List<Hole> holes(LineageId lineage, long first, long last, List<Gap> gaps) {
+        var starts = new TreeSet<>(List.of(first));
+        gaps.forEach(gap -> starts.addAll(List.of(gap.first(), gap.last() + 1)));
+        var holes = new ArrayList<Hole>();
+        for (long start : starts.subSet(first, last + 1)) {
+            var reasons = reasons(lineage, start, gaps);
+            long from = start;
+            if (!holes.isEmpty() && holes.getLast().reasons().equals(reasons)) {
+                from = holes.removeLast().first();
+            }
+            var next = starts.higher(start);
+            holes.add(
+                    new Hole(
+                            lineage,
+                            from,
+                            next == null ? last : Math.min(last, next - 1),
+                            reasons));
+        }
+        return holes;
+    }
+
+    private static List<String> reasons(LineageId lineage, long revision, List<Gap> gaps) {
+        return gaps.stream()
+                .filter(gap ->
+                        gap.lineage().equals(lineage)
+                                && gap.first() <= revision
+                                && revision <= gap.last())
+                .map(Gap::reason)
+                .distinct()
+                .toList();
+    }
+
+    /// The revisions of this window that another one lacks.
+    public List<Hole> lostIn(RecoveryWindow other, String reason) {
+        var lost = new ArrayList<Hole>();
+        for (var range : ranges) {
+            long at = range.first();
+            for (var left : other.ranges) {
+                if (left.lineage().equals(range.lineage()) && left.last() >= at) {
+                    if (left.first() > at) {
+                        long last = Math.min(left.first() - 1, range.last());
+                        lost.add(new Hole(range.lineage(), at, last, List.of(reason)));
+                    }
+                    at = Math.max(at, left.last() + 1);
+                }
+                if (at > range.last()) {
+                    break;
+                }
+            }
+            if (at <= range.last()) {
+                lost.add(new Hole(range.lineage(), at, range.last(), List.of(reason)));
+            }
+        }
+        return lost;
+    }
+
+    /// What of some revisions cannot be brought back.
+    public List<Hole> lacking(Hole revisions) {
+        var all =
+                new Range(
+                        revisions.lineage(),
+                        revisions.first(),
+                        revisions.last(),
+                        List.of(),
+                        Instant.EPOCH);
+        return new RecoveryWindow(List.of(all), List.of())
+                .lostIn(this, String.join("; ", revisions.reasons()));
+    }
+
+    /// The range with the newest revision of each lineage; first that of the lineage that was
+    /// written last. Within a lineage revisions tell, and times may be of a wrong clock.
+    public List<Range> newest() {
+        return ranges.stream()
+                .collect(
+                        Collectors.toMap(
+                                Range::lineage,
+                                range -> range,
+                                BinaryOperator.maxBy(Comparator.comparingLong(Range::last))))
+                .values()
+                .stream()
+                .sorted(Comparator.comparing(Range::until).thenComparing(Range::lineage).reversed())
+                .toList();
+    }
+
+    /// The range that a revision lies in.
+    public Optional<Range> find(LineageId lineage, long revision) {
+        return ranges.stream()
+                .filter(range -> range.lineage().equals(lineage) && range.contains(revision))
+                .findFirst();
+    }
+}

@@ -1,0 +1,164 @@
+package dev.quorate.backup.log;
+
+import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.format.LimitedInput;
+import dev.quorate.backup.format.StoredInput;
+import dev.quorate.backup.format.UnreadableException;
+import dev.quorate.backup.log.LogCatalog.Unusable;
+import dev.quorate.backup.log.segment.EncryptedBody;
+import dev.quorate.backup.log.segment.Segment;
+import dev.quorate.backup.log.segment.SegmentCursor;
+import dev.quorate.backup.log.segment.SegmentException;
+import dev.quorate.backup.log.segment.SegmentException.Kind;
+import dev.quorate.backup.log.segment.SegmentFile;
+import dev.quorate.backup.log.segment.SegmentFooter;
+import dev.quorate.backup.log.segment.SegmentFormat;
+import dev.quorate.backup.log.segment.SegmentHeader;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.certs.VerifyingKey;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Arrays;
+import java.util.Optional;
+
+/// Reads segments of a store: the end of one for a catalogue, all of one to use it.
+final class SegmentFetcher {
+    /// The header of a segment, and that of age with as many recipients as one may have.
+    private static final int HEAD_BYTES = 64 << 10;
+
+    private final BackupStore store;
+    private final VerifyingKey trusted;
+    private final AgeIdentities identities;
+
+    SegmentFetcher(BackupStore store, VerifyingKey trusted, AgeIdentities identities) {
+        this.store = store;
+        this.trusted = trusted;
+        this.identities = identities;
+    }
+
+    /// What became of looking at one.
+    sealed interface Look {
+        record Usable(LogCatalog.Entry entry) implements Look {}
+
+        /// @param unread whether nothing more is known than that the store does not give it back
+        record Not(Unusable why, boolean unread) implements Look {}
+
+        /// It was deleted since it was listed.
+        record Gone() implements Look {}
+    }
+
+    /// @param size as the listing says
+    Look look(
+            ObjectKey key,
+            RepositoryLayout.SegmentPlace place,
+            long size,
+            Optional<SegmentCache> cache)
+            throws IOException {
+        try {
+            var cached =
+                    cache.flatMap(known -> known.find(key, size)).flatMap(SegmentFetcher::decoded);
+            var segment = cached.isPresent() ? cached.get() : footer(key, size, cache);
+            SegmentFile.requirePlace(segment, size, place.lineage(), place.name());
+            SegmentFile.requireSigner(segment, trusted);
+            return new Look.Usable(new LogCatalog.Entry(key, place.name(), segment));
+        } catch (SegmentException unusable) {
+            return new Look.Not(new Unusable(key, unusable), unusable.kind() == Kind.UNREADABLE);
+        } catch (NoSuchFileException gone) {
+            return new Look.Gone();
+        }
+    }
+
+    /// What was kept of it here may be damaged; the store is asked then.
+    private static Optional<Segment> decoded(byte[] footer) {
+        try {
+            return Optional.of(SegmentFooter.decode(footer));
+        } catch (SegmentException damaged) {
+            return Optional.empty();
+        }
+    }
+
+    private Segment footer(ObjectKey key, long size, Optional<SegmentCache> cache)
+            throws IOException {
+        try {
+            long from = Math.max(0, size - SegmentFormat.FOOTER_BYTES_MAX);
+            var tail = read(key, from, SegmentFormat.FOOTER_BYTES_MAX);
+            var segment = SegmentFooter.decode(tail);
+            if (cache.isPresent()) {
+                int length = SegmentFooter.length(tail);
+                cache.get()
+                        .add(
+                                key,
+                                size,
+                                Arrays.copyOfRange(tail, tail.length - length, tail.length));
+            }
+            return segment;
+        } catch (SegmentException unusable) {
+            if (unusable.kind() == Kind.CORRUPT) {
+                // Its beginning knows better why: it may be cut off, or be something else.
+                var head = read(key, 0, SegmentFormat.HEADER_BYTES_MAX);
+                SegmentFile.requireSize(SegmentHeader.decode(head), size);
+            }
+            throw unusable;
+        }
+    }
+
+    private byte[] read(ObjectKey key, long from, int most) throws IOException {
+        try (var in = StoredInput.open(store, key, from)) {
+            return in.readNBytes(most);
+        } catch (UnreadableException lost) {
+            throw unreadable(lost);
+        }
+    }
+
+    private static SegmentException unreadable(UnreadableException lost) {
+        return new SegmentException(Kind.UNREADABLE, String.valueOf(lost.getMessage()), lost);
+    }
+
+    /// Brings a segment to a file and checks every byte of it. What is longer than its signed
+    /// footer said is not brought here: a store may give without end.
+    ///
+    /// @param file is made; the caller deletes it
+    SegmentFile fetch(LogCatalog.Entry entry, Path file) throws IOException {
+        var ownerOnly =
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+        Files.deleteIfExists(file);
+        Files.createFile(file, ownerOnly);
+        var most = entry.segment().objectBytes() + 1;
+        try (var in = new LimitedInput(StoredInput.open(store, entry.key(), 0), most);
+                var out = Files.newOutputStream(file, StandardOpenOption.WRITE)) {
+            in.transferTo(out);
+        } catch (UnreadableException lost) {
+            throw unreadable(lost);
+        }
+        return SegmentFile.open(file, entry.lineage(), entry.name(), trusted);
+    }
+
+    SegmentCursor read(SegmentFile fetched) throws IOException {
+        return fetched.read(identities);
+    }
+
+    /// Whether what lies in a segment can be looked at here, or only its bytes.
+    boolean openable(Segment segment) {
+        return segment.seal().isEmpty() || identities.any();
+    }
+
+    /// Tries an identity on the beginning of an encrypted segment.
+    ///
+    /// @throws dev.quorate.OperatorException [dev.quorate.Failure#WRONG_KEY] when none opens it
+    void requireOpenable(LogCatalog.Entry entry) throws IOException {
+        var head = read(entry.key(), 0, HEAD_BYTES);
+        int bodyAt = SegmentHeader.decode(head).encode().length;
+        EncryptedBody.open(
+                new ByteArrayInputStream(head, bodyAt, head.length - bodyAt),
+                entry.segment(),
+                identities);
+    }
+}

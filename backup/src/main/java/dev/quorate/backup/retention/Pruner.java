@@ -1,0 +1,255 @@
+package dev.quorate.backup.retention;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.repository.BackupDeleter;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.SnapshotUploader;
+import dev.quorate.backup.retention.RetentionCandidate.Standing;
+import dev.quorate.certs.SigningKey;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/// Removes from a store what the rules no longer need: plan first, then as it was planned. What is
+/// removed has a name before it goes, and that which makes it unnecessary is looked for in the
+/// store again and again: a listing may be late, and an earlier run may have ended half-way.
+public final class Pruner {
+    /// Longer than any upload that still moves.
+    private static final Duration ORPHAN_AGE_MIN = Duration.ofHours(24);
+
+    private final BackupRepository backups;
+    private final ChangeLog log;
+    private final SigningKey key;
+    private final RetentionPolicy policy;
+    private final InstantSource clock;
+
+    public Pruner(
+            BackupRepository backups,
+            ChangeLog log,
+            SigningKey key,
+            RetentionPolicy policy,
+            InstantSource clock) {
+        this.backups = backups;
+        this.log = log;
+        this.key = key;
+        this.policy = policy;
+        this.clock = clock;
+    }
+
+    /// What was removed.
+    ///
+    /// @param bytes of all of it
+    /// @param waiting backups that are no longer needed either, and go another time
+    public record Done(List<Manifest> backups, int segments, int orphans, long bytes, int waiting) {
+        public Done {
+            backups = List.copyOf(backups);
+        }
+
+        public static final Done NOTHING = new Done(List.of(), 0, 0, 0, 0);
+    }
+
+    /// Looks at the store and changes nothing.
+    ///
+    /// @throws OperatorException [Failure#REFUSED] when the plan would break the window: a rule is
+    ///   wrong, and nothing is removed by it
+    public PrunePlan plan() throws IOException {
+        return plan(Instant.MAX);
+    }
+
+    /// @param moment what was taken from then on stays for now, and so do the changes since
+    private PrunePlan plan(Instant moment) throws IOException {
+        var now = clock.instant();
+        var catalogue = backups.catalogue();
+        var segments = log.catalogue();
+        var own =
+                catalogue.backups().stream()
+                        .filter(backup -> backup.signing().by(key.verifyingKey()))
+                        .collect(Collectors.toMap(Pruner::candidate, Function.identity()));
+        var backupPlan = policy.plan(own.keySet(), now).upTo(moment);
+        var start = policy.windowStart(own.keySet(), now);
+        var logPlan =
+                SegmentRetentionPlan.of(
+                        policy,
+                        own.keySet(),
+                        segments,
+                        start.isBefore(moment) ? start : moment,
+                        now);
+        var plan =
+                new PrunePlan(
+                        backupPlan,
+                        own,
+                        logPlan,
+                        catalogue.orphans().stream()
+                                .filter(orphan ->
+                                        orphan.modified().isBefore(now.minus(ORPHAN_AGE_MIN)))
+                                .toList(),
+                        RecoveryWindow.of(catalogue, segments, key.verifyingKey()),
+                        after(catalogue, segments, own, backupPlan, logPlan));
+        requireWindow(plan, now);
+        return plan;
+    }
+
+    private static RetentionCandidate candidate(Backup backup) {
+        var standing =
+                !backup.level().verified()
+                        ? Standing.UNVERIFIED
+                        : backup.manifest().suspect() ? Standing.SUSPECT : Standing.VERIFIED;
+        return new RetentionCandidate(backup.id(), backup.lineage(), standing, backup.held());
+    }
+
+    private RecoveryWindow after(
+            Catalog catalogue,
+            LogCatalog segments,
+            Map<RetentionCandidate, Backup> own,
+            RetentionPlan plan,
+            SegmentRetentionPlan logPlan) {
+        var left = catalogue;
+        for (var verdict : plan.removed()) {
+            var backup = own.get(verdict.backup());
+            if (backup != null) {
+                left = left.without(backup);
+            }
+        }
+        return RecoveryWindow.of(left, segments.without(logPlan.removed()), key.verifyingKey());
+    }
+
+    /// No rule is trusted with what it must never do.
+    private void requireWindow(PrunePlan plan, Instant now) {
+        var lost = plan.lostOf(policy, now);
+        if (!lost.isEmpty()) {
+            var first = lost.getFirst();
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.WINDOW_WOULD_BREAK,
+                    "revisions %d to %d of lineage %s lie in the window of %s and would be lost"
+                            .formatted(
+                                    first.first(), first.last(), first.lineage(), policy.window()),
+                    "Nothing was removed.",
+                    "look at them: quorate backup window -c " + backups.cluster());
+        }
+    }
+
+    /// Removes what was shown to a person, who may have taken hours over it: the plan is made anew,
+    /// and nothing goes that they have not seen.
+    ///
+    /// @throws OperatorException [Failure#REFUSED] when more would go now
+    public Done carryOutShown(PrunePlan shown, SnapshotUploader.Gate before)
+            throws IOException, InterruptedException {
+        var plan = plan();
+        if (!plan.within(shown)) {
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.CONFLICT,
+                    "the store has changed since this plan was made, and more would go now",
+                    "Nothing was removed.",
+                    "run the same command again: it makes a new plan");
+        }
+        return carryOut(plan, before);
+    }
+
+    /// Removes what is planned.
+    ///
+    /// @param before is passed before each effect
+    /// @throws OperatorException [Failure#REFUSED] when that which is to stay is not there
+    public Done carryOut(PrunePlan plan, SnapshotUploader.Gate before)
+            throws IOException, InterruptedException {
+        return carryOut(plan, 0, before);
+    }
+
+    private Done carryOut(PrunePlan plan, int waiting, SnapshotUploader.Gate before)
+            throws IOException, InterruptedException {
+        var removal = new BackupDeleter(backups, key.verifyingKey(), plan.anchors(), before);
+        // What is named as removed must go: nobody would miss it any more.
+        removal.requireAnchors();
+        name(plan, before);
+        var removed = removal.remove(plan.unnecessary());
+        var segments = removal.remove(log, plan.log().removed());
+        long orphanBytes = 0;
+        for (var orphan : plan.orphans()) {
+            before.pass();
+            orphanBytes +=
+                    backups.deleteOrphans(List.of(orphan), clock.instant().minus(ORPHAN_AGE_MIN));
+        }
+        return new Done(
+                removed,
+                segments.size(),
+                plan.orphans().size(),
+                removed.stream().mapToLong(manifest -> manifest.stored().bytes()).sum()
+                        + segments.stream().mapToLong(entry -> entry.segment().objectBytes()).sum()
+                        + orphanBytes,
+                waiting);
+    }
+
+    /// A hole that retention makes is told from one that somebody else makes.
+    private void name(PrunePlan plan, SnapshotUploader.Gate before)
+            throws IOException, InterruptedException {
+        var last = new TreeMap<LineageId, Long>();
+        for (var lineage : plan.log().lineages()) {
+            lineage.removed()
+                    .forEach(entry -> last.merge(lineage.lineage(), entry.last(), Math::max));
+        }
+        var archived =
+                plan.log().lineages().stream()
+                        .map(SegmentRetentionPlan.OfLineage::lineage)
+                        .collect(Collectors.toSet());
+        plan.before().lostIn(plan.after(), Gap.RETENTION).stream()
+                .filter(lost -> archived.contains(lost.lineage()))
+                .forEach(lost -> last.merge(lost.lineage(), lost.last(), Math::max));
+        // Changes to which only a removed snapshot led that nobody would choose: no window had
+        // them.
+        for (var lineage : plan.log().lineages()) {
+            plan.after().ranges().stream()
+                    .filter(range -> range.lineage().equals(lineage.lineage()))
+                    .findFirst()
+                    .filter(range -> lineage.base().isPresent() && removesBefore(range, plan))
+                    .ifPresent(range -> last.merge(range.lineage(), range.first() - 1, Math::max));
+        }
+        for (var lost : last.entrySet()) {
+            before.pass();
+            log.recordRemoved(
+                    new Gap(lost.getKey(), 1, lost.getValue(), Gap.RETENTION, clock.instant()),
+                    key);
+        }
+    }
+
+    private static boolean removesBefore(RecoveryWindow.Range range, PrunePlan plan) {
+        return plan.backups().removed().stream()
+                .map(RetentionPlan.Verdict::backup)
+                .anyMatch(backup ->
+                        backup.lineage().equals(range.lineage())
+                                && backup.id().revision() < range.first());
+    }
+
+    /// For those who do it by the clock: of a plan that a person should look at twice, only the
+    /// beginning is carried out.
+    public Done run(SnapshotUploader.Gate before) throws IOException, InterruptedException {
+        var plan = plan();
+        if (plan.nothingToDo()) {
+            return Done.NOTHING;
+        }
+        var waitingFrom = plan.backups().waitingFrom();
+        if (waitingFrom.isEmpty()) {
+            return carryOut(plan, before);
+        }
+        var beginning = plan(waitingFrom.get());
+        int waiting = plan.backups().removed().size() - beginning.backups().removed().size();
+        return carryOut(beginning, waiting, before);
+    }
+}

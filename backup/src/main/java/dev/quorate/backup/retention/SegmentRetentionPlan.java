@@ -1,0 +1,100 @@
+package dev.quorate.backup.retention;
+
+import dev.quorate.backup.format.BackupId;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.log.LogCatalog.Entry;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+
+/// What is to become of the segments of a log: those before the snapshot with which the window
+/// begins serve no point in it.
+///
+/// @param lineages in their order
+public record SegmentRetentionPlan(List<OfLineage> lineages) {
+    public SegmentRetentionPlan {
+        lineages = List.copyOf(lineages);
+    }
+
+    /// @param base with which the window begins; empty when all is kept
+    /// @param removed segments that end at its revision or before, oldest first
+    /// @param reason in a few words, for the one who reads the plan
+    public record OfLineage(
+            LineageId lineage,
+            Optional<BackupId> base,
+            int kept,
+            List<Entry> removed,
+            String reason) {
+        public OfLineage {
+            removed = List.copyOf(removed);
+        }
+
+        public long removedBytes() {
+            return removed.stream().mapToLong(entry -> entry.segment().objectBytes()).sum();
+        }
+    }
+
+    public List<Entry> removed() {
+        return lineages.stream().flatMap(lineage -> lineage.removed().stream()).toList();
+    }
+
+    /// @param all every backup of the cluster
+    /// @param start of the window
+    public static SegmentRetentionPlan of(
+            RetentionPolicy policy,
+            Collection<RetentionCandidate> all,
+            LogCatalog log,
+            Instant start,
+            Instant now) {
+        var names = new TreeSet<LineageId>();
+        log.segments().forEach(entry -> names.add(entry.lineage()));
+        var lineages = new ArrayList<OfLineage>();
+        for (var lineage : names) {
+            var segments =
+                    log.segments().stream()
+                            .filter(entry -> entry.lineage().equals(lineage))
+                            .toList();
+            var base = policy.windowBase(lineage, all, start, now);
+            lineages.add(of(lineage, segments, base, start, now));
+        }
+        return new SegmentRetentionPlan(lineages);
+    }
+
+    private static OfLineage of(
+            LineageId lineage,
+            List<Entry> segments,
+            Optional<RetentionCandidate> base,
+            Instant start,
+            Instant now) {
+        if (base.isEmpty()) {
+            return new OfLineage(
+                    lineage,
+                    Optional.empty(),
+                    segments.size(),
+                    List.of(),
+                    "no verified snapshot is older than the window");
+        }
+        var id = base.get().id();
+        var removed = new ArrayList<Entry>();
+        for (var entry : segments) {
+            var received = entry.segment().notAfter();
+            if (received.isBefore(start) && entry.last() <= id.revision()) {
+                removed.add(entry);
+            } else if (!received.isBefore(start) && !received.isAfter(now)) {
+                // What follows is younger still, though its clock may have run behind.
+                break;
+            }
+        }
+        return new OfLineage(
+                lineage,
+                Optional.of(id),
+                segments.size() - removed.size(),
+                removed,
+                "the window begins with %s, revision %d".formatted(id, id.revision()));
+    }
+}

@@ -1,0 +1,23 @@
+package dev.quorate.backup.snapshot.bolt;
+
+import java.util.List;
+
+/// etcd's buckets (`server/storage/schema/bucket.go`), the same in 3.4 to 3.7.
+public final class BucketName {
+
+    public static final String ALARM = "alarm";
+    public static final String AUTH = "auth";
+    public static final String AUTH_ROLES = "authRoles";
+    public static final String AUTH_USERS = "authUsers";
+    public static final String CLUSTER = "cluster";
+    public static final String KEY = "key";
+    public static final String LEASE = "lease";
+    public static final String MEMBERS = "members";
+    public static final String MEMBERS_REMOVED = "members_removed";
+    public static final String META = "meta";
+
+    /// What every etcd makes before it serves.
+    static final List<String> REQUIRED = List.of(AUTH, KEY, LEASE, MEMBERS, META);
+
+    private BucketName() {}
+}

@@ -1,0 +1,61 @@
+package dev.quorate.backup.status;
+
+import dev.quorate.manager.state.file.FileClusterState;
+
+import java.io.IOException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+
+/// What waits on this machine for the store, as its files tell.
+///
+/// @param bytes of all the segments
+public record SpoolState(int segments, long bytes) {
+    private static final String SEGMENT = ".qlog.zst";
+    private static final String SEALED = SEGMENT + ".age";
+
+    /// Where the archiver of a cluster keeps its segments until the store has them.
+    public static Path directory(FileClusterState home) {
+        return home.directory().resolve("spool");
+    }
+
+    public static SpoolState of(FileClusterState home) throws IOException {
+        var directory = directory(home);
+        if (!Files.isDirectory(directory)) {
+            return new SpoolState(0, 0);
+        }
+        var found = new Segments();
+        Files.walkFileTree(directory, found);
+        return new SpoolState(found.number, found.bytes);
+    }
+
+    /// Counts them while an archiver is at work: what it has stored goes from under the walk.
+    private static final class Segments extends SimpleFileVisitor<Path> {
+        private int number;
+        private long bytes;
+
+        @Override
+        public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+            if (segment(file)) {
+                number++;
+                bytes += attributes.size();
+            }
+            return FileVisitResult.CONTINUE;
+        }
+
+        @Override
+        public FileVisitResult visitFileFailed(Path file, IOException problem) throws IOException {
+            if (problem instanceof NoSuchFileException) {
+                return FileVisitResult.CONTINUE;
+            }
+            throw problem;
+        }
+    }
+
+    private static boolean segment(Path file) {
+        return file.toString().endsWith(SEGMENT) || file.toString().endsWith(SEALED);
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.backup.archive;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,50 @@
+package dev.quorate.backup.archiver;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.segment.HashKvSample;
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.spec.value.MemberId;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Instant;
+
+class ArchiverProgressTest {
+    private static final LineageId BEFORE = new LineageId("00000000000000c1-aa");
+    private static final LineageId AFTER = new LineageId("00000000000000c1-bb");
+    private static final HashKvSample MARK =
+            new HashKvSample(new MemberId(1), 1_000, 1, 42, Instant.EPOCH);
+
+    @Test
+    void whatMembersAnsweredGoesIntoNoOtherHistory(@TempDir Path spool) {
+        var progress = new ArchiverProgress(new Spool(spool, "store"));
+        progress.startFrom(BEFORE, 1_000, 1_000);
+        progress.mark(BEFORE, MARK);
+
+        progress.startFrom(AFTER, 900, 900);
+        // A member that was asked before answers late.
+        progress.mark(BEFORE, MARK);
+
+        assertThat(progress.takeMarks(1_000)).isEmpty();
+        progress.mark(AFTER, MARK);
+        assertThat(progress.takeMarks(1_000)).containsExactly(MARK);
+    }
+
+    @Test
+    void whatOneMemberHasLostIsNotSaidOfTheNext(@TempDir Path spool) {
+        var progress = new ArchiverProgress(new Spool(spool, "store"));
+        var first = new Endpoint("10.0.0.1", 1);
+        progress.connected(first);
+        progress.rolledBack("it is at revision 5");
+        progress.connected(first);
+        assertThat(progress.rollback()).isPresent();
+
+        progress.connected(new Endpoint("10.0.0.2", 2));
+
+        assertThat(progress.rollback()).isEmpty();
+    }
+}

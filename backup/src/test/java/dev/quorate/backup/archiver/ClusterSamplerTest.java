@@ -1,0 +1,147 @@
+package dev.quorate.backup.archiver;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EndpointProbe;
+import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.etcd.WatchClient;
+import dev.quorate.manager.etcd.WatchClient.AuthState;
+import dev.quorate.manager.etcd.WatchClient.StoreRevision;
+import dev.quorate.manager.spec.value.MemberId;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicLong;
+
+class ClusterSamplerTest {
+    private static final Endpoint FOLLOWER = new Endpoint("10.0.0.1", 1);
+    private static final Endpoint OTHER = new Endpoint("10.0.0.2", 2);
+    private static final Endpoint LEADER = new Endpoint("10.0.0.3", 3);
+
+    /// Its members say who they are and who leads them.
+    private static final Etcd ETCD =
+            (Etcd)
+                    Proxy.newProxyInstance(
+                            Etcd.class.getClassLoader(),
+                            new Class<?>[] {Etcd.class},
+                            (_, method, arguments) -> {
+                                assertThat(method.getName()).isEqualTo("probe");
+                                return probe((Endpoint) arguments[0]);
+                            });
+
+    private static MemberId id(Endpoint member) {
+        return new MemberId(member.port());
+    }
+
+    private static EndpointProbe probe(Endpoint member) {
+        var status =
+                new EndpointProbe.Status(
+                        1,
+                        id(member),
+                        Optional.of(id(LEADER)),
+                        false,
+                        1,
+                        1,
+                        1,
+                        1,
+                        "3.6.16",
+                        "3.6.0",
+                        1,
+                        1,
+                        List.of());
+        return new EndpointProbe(Optional.of(status), true, true, List.of(), "");
+    }
+
+    private static List<Endpoint> sampled(Endpoint... members) throws InterruptedException {
+        return ClusterSampler.sampled(List.of(members), ETCD, Duration.ofSeconds(1));
+    }
+
+    @Test
+    void theLeaderIsAskedForItsHashWhereItIsAlone() throws InterruptedException {
+        assertThat(sampled(FOLLOWER, OTHER, LEADER)).containsExactly(FOLLOWER, OTHER);
+        assertThat(sampled(FOLLOWER, LEADER)).containsExactly(FOLLOWER);
+        assertThat(sampled(LEADER)).containsExactly(LEADER);
+        assertThat(sampled()).isEmpty();
+    }
+
+    @Test
+    void noFollowerIsLeftOutWhereTheLeaderIsNotThere() throws InterruptedException {
+        assertThat(sampled(FOLLOWER, OTHER)).containsExactly(FOLLOWER, OTHER);
+    }
+
+    private interface Endless {
+        void run() throws InterruptedException;
+    }
+
+    private static Thread begin(Endless work) {
+        return Thread.ofVirtual()
+                .start(() -> {
+                    try {
+                        work.run();
+                    } catch (InterruptedException ended) {
+                        Thread.currentThread().interrupt();
+                    }
+                });
+    }
+
+    /// Of a large database that takes minutes.
+    @Test
+    @Timeout(60)
+    void theClusterIsLookedAtWhileItsUsersTakeASnapshot(@TempDir Path spool) throws Exception {
+        var revision = new AtomicLong(1);
+        var changes =
+                (WatchClient)
+                        Proxy.newProxyInstance(
+                                WatchClient.class.getClassLoader(),
+                                new Class<?>[] {WatchClient.class},
+                                (_, method, _) ->
+                                        method.getName().equals("auth")
+                                                ? new AuthState(true, 8)
+                                                : new StoreRevision(7, revision.incrementAndGet()));
+        var taking = new CountDownLatch(1);
+        BaseSnapshots bases =
+                _ -> {
+                    taking.countDown();
+                    new CountDownLatch(1).await();
+                    throw new AssertionError("nobody ends it");
+                };
+        var progress = new ArchiverProgress(new Spool(spool, "store"));
+        progress.startFrom(new LineageId("00000000000000c1-aa"), 1, 1);
+        progress.connected(FOLLOWER);
+        var inspection =
+                new ClusterSampler(
+                        changes,
+                        ETCD,
+                        List::of,
+                        new AuthChangeSnapshots(bases, () -> new AuthState(true, 7)),
+                        () -> {},
+                        ArchiveSettings.DEFAULT.withLooks(Duration.ofMillis(1), Duration.ofDays(1)),
+                        progress,
+                        InstantSource.system());
+
+        var threads = List.of(begin(inspection::run), begin(inspection::runForUsers));
+        try {
+            taking.await();
+            long before = progress.clusterRevision();
+            while (progress.clusterRevision() == before) {
+                Thread.onSpinWait();
+            }
+        } finally {
+            for (var thread : threads) {
+                thread.interrupt();
+                thread.join();
+            }
+        }
+    }
+}

@@ -1,0 +1,227 @@
+package dev.quorate.backup.archiver;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.log.LogCatalog.Entry;
+import dev.quorate.backup.log.segment.ActiveSegment;
+import dev.quorate.backup.log.segment.ChainKey;
+import dev.quorate.backup.log.segment.LocalSegment;
+import dev.quorate.backup.log.segment.LogPosition;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.etcd.WatchClient.AuthState;
+import dev.quorate.manager.spec.value.StoreAddress;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Segments of one revision each, of which every three are stored once more as one.
+class MergedSegmentsTest {
+    private static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
+    private static final SigningKey KEY = SigningKey.create();
+
+    @TempDir private Path root;
+    private Spool spool;
+    private ArchiverProgress progress;
+    private BackupStore store;
+    private ChangeLog log;
+    private SegmentUploader publication;
+    private MergedSegmentCleaner tidying;
+    private ActiveSegment tail;
+
+    @BeforeEach
+    void open() throws IOException {
+        spool = new Spool(root.resolve("spool"), "store");
+        store =
+                Stores.openOrCreate(
+                        new StoreAddress.Directory(root.resolve("store")), StoreSettings.DEFAULT);
+        log = ChangeLog.open(store, "test", KEY.verifyingKey());
+        progress = new ArchiverProgress(spool);
+        publication = new SegmentUploader(spool, log, () -> {}, progress);
+        tidying = new MergedSegmentCleaner(log, () -> {}, root.resolve("spool"));
+        tail = ActiveSegment.open(spool.tail(), LogPosition.start(LINEAGE, 0));
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        tail.close();
+        store.close();
+    }
+
+    private static void add(ActiveSegment to) throws IOException {
+        to.begin(to.revision() + 1);
+        to.event(false, new byte[] {1});
+        to.end(Instant.EPOCH, Instant.EPOCH);
+    }
+
+    private LocalSegment seal(ActiveSegment of) throws IOException {
+        return of.seal(
+                spool.of(LINEAGE),
+                new ActiveSegment.Surroundings(AuthState.UNKNOWN, List.of()),
+                KEY);
+    }
+
+    private LocalSegment spoolOne() throws IOException {
+        add(tail);
+        var sealed = seal(tail);
+        spool.add(sealed);
+        return sealed;
+    }
+
+    private void spoolThreeAndMerge() throws IOException {
+        var parts = new ArrayList<LocalSegment>();
+        for (int i = 0; i < 3; i++) {
+            parts.add(spoolOne());
+        }
+        spool.addMerged(tail.merge(spool.of(LINEAGE), KEY), parts);
+    }
+
+    private void publishAll() throws InterruptedException {
+        while (spool.size() > 0) {
+            assertThat(publication.next(Duration.ZERO)).isTrue();
+        }
+    }
+
+    /// What a run before has left is stored while it is still being found out where to go on.
+    @Test
+    void whatIsStoredBeforeTheChainIsKnownCounts() throws Exception {
+        spoolOne();
+        publishAll();
+
+        progress.startFrom(LINEAGE, 1, 0);
+
+        assertThat(progress.status().archivedRevision()).isOne();
+    }
+
+    private static String range(Entry entry) {
+        return entry.first() + "-" + entry.last();
+    }
+
+    private LogCatalog stored(String... ranges) throws IOException {
+        var catalogue = log.catalogue();
+        assertThat(catalogue.segments())
+                .extracting(MergedSegmentsTest::range)
+                .containsExactlyInAnyOrder(ranges);
+        assertThat(catalogue.cutOff(_ -> ChainKey.NONE)).isEmpty();
+        return catalogue;
+    }
+
+    @Test
+    void theyTakeThePlaceOfThoseThatWereReplacedTheTimeBefore() throws Exception {
+        spoolThreeAndMerge();
+        publishAll();
+        tidying.tidy();
+        spoolThreeAndMerge();
+        spoolOne();
+        publishAll();
+
+        var runs = stored("1-1", "2-2", "3-3", "1-3", "4-4", "5-5", "6-6", "4-6", "7-7").runs();
+        assertThat(runs).hasSize(1);
+        assertThat(runs.getFirst().segments())
+                .extracting(MergedSegmentsTest::range)
+                .containsExactly("1-3", "4-6", "7-7");
+
+        tidying.tidy();
+        stored("1-3", "4-4", "5-5", "6-6", "4-6", "7-7");
+        tidying.tidy();
+        stored("1-3", "4-6", "7-7");
+    }
+
+    @Test
+    void theyTakeNobodysPlaceWhereTheyAreDamaged() throws Exception {
+        spoolThreeAndMerge();
+        publishAll();
+        var merged =
+                root.resolve("store")
+                        .resolve(
+                                log.catalogue().replaced().keySet().iterator().next().key().text());
+        var bytes = Files.readAllBytes(merged);
+        bytes[bytes.length / 4] ^= 1;
+        Files.write(merged, bytes);
+
+        tidying.tidy();
+        tidying.tidy();
+
+        stored("1-1", "2-2", "3-3", "1-3");
+    }
+
+    /// What was sealed is read again, perhaps hours later.
+    @Test
+    void noneIsMadeOfWhatTheDiskHasChanged() throws Exception {
+        var parts = List.of(spoolOne(), spoolOne(), spoolOne());
+        try (var file = new RandomAccessFile(spool.tail().toFile(), "rw")) {
+            file.seek(parts.size());
+            file.write(~file.read());
+        }
+
+        assertThatThrownBy(() -> tail.merge(spool.of(LINEAGE), KEY))
+                .hasMessageContaining("does not give back");
+        assertThat(spool.leftovers(KEY.verifyingKey())).hasSameSizeAs(parts);
+    }
+
+    @Test
+    void thoseWithinWhichAnotherArchiverWentOnStay() throws Exception {
+        var parts = List.of(spoolOne(), spoolOne(), spoolOne());
+        spool.addMerged(tail.merge(spool.of(LINEAGE), KEY), parts);
+        publishAll();
+        try (var other = ActiveSegment.open(root.resolve("other"), parts.get(1).end())) {
+            for (int revision = 3; revision <= 9; revision++) {
+                add(other);
+            }
+            log.publish(seal(other));
+        }
+
+        tidying.tidy();
+        tidying.tidy();
+
+        var runs = stored("1-1", "2-2", "3-3", "1-3", "3-9").runs();
+        assertThat(runs).hasSize(1);
+        assertThat(runs.getFirst().last()).isEqualTo(9);
+    }
+
+    @Test
+    void whatWaitsForTheStoreIsReplacedAtOnce() throws Exception {
+        for (int i = 0; i < 10; i++) {
+            spoolThreeAndMerge();
+            spool.dropParts();
+        }
+
+        assertThat(spool.size()).isEqualTo(3 + 1 + 9);
+        try (var files = Files.list(spool.of(LINEAGE))) {
+            assertThat(files).hasSize(13);
+        }
+    }
+
+    /// As after a removal that was interrupted, or by the rules of retention.
+    @Test
+    void whatIsLeftOfReplacedOnesHidesAndClaimsNothing() throws Exception {
+        spoolThreeAndMerge();
+        spoolOne();
+        publishAll();
+
+        var catalogue = log.catalogue();
+        var first = catalogue.segments().stream().filter(entry -> entry.last() == 1).toList();
+        var left = catalogue.without(first);
+
+        assertThat(left.runs()).hasSize(1);
+        assertThat(left.cutOff(_ -> ChainKey.NONE)).isEmpty();
+        assertThat(left.accountsFor(first.getFirst())).isTrue();
+    }
+}

@@ -1,0 +1,392 @@
+package dev.quorate.backup.archiver;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.quorate.backup.archiver.BaseSnapshots.Base;
+import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.log.LogCatalog.Entry;
+import dev.quorate.backup.log.segment.ActiveSegment;
+import dev.quorate.backup.log.segment.ChainKey;
+import dev.quorate.backup.log.segment.LocalSegment;
+import dev.quorate.backup.log.segment.LogPosition;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.status.ChainKeys;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.etcd.WatchClient;
+import dev.quorate.manager.etcd.WatchClient.AuthState;
+import dev.quorate.manager.spec.value.StoreAddress;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/// What an archiver finds in its spool after a crash, while the store shows less than it has.
+class SpoolRecoveryTest {
+    private static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
+    private static final SigningKey KEY = SigningKey.create();
+
+    @TempDir private Path root;
+    private Spool spool;
+    private BackupStore store;
+    private ChangeLog log;
+
+    @BeforeEach
+    void open() throws IOException {
+        open("store");
+    }
+
+    /// As the next archiver finds it.
+    private void open(String name) throws IOException {
+        spool = new Spool(root.resolve("spool"), name);
+        store =
+                Stores.openOrCreate(
+                        new StoreAddress.Directory(root.resolve(name)), StoreSettings.DEFAULT);
+        log = ChangeLog.open(store, "test", KEY.verifyingKey());
+    }
+
+    @AfterEach
+    void close() {
+        store.close();
+    }
+
+    private LocalSegment spooled(LogPosition start, int revisions) throws IOException {
+        try (var tail = ActiveSegment.open(spool.tail(), start)) {
+            write(tail, revisions);
+            return tail.seal(
+                    spool.of(LINEAGE),
+                    new ActiveSegment.Surroundings(AuthState.UNKNOWN, List.of()),
+                    KEY);
+        }
+    }
+
+    private static void write(ActiveSegment tail, int revisions) throws IOException {
+        for (int i = 1; i <= revisions; i++) {
+            tail.begin(tail.position().revision() + 1);
+            tail.event(false, new byte[] {(byte) i});
+            tail.end(Instant.EPOCH, Instant.EPOCH.plusSeconds(i));
+        }
+    }
+
+    private void publishAll() throws InterruptedException {
+        var publication = new SegmentUploader(spool, log, () -> {}, new ArchiverProgress(spool));
+        while (spool.size() > 0) {
+            assertThat(publication.next(Duration.ZERO)).isTrue();
+        }
+    }
+
+    private ChainStart resume(String name) throws Exception {
+        return resume(name, -1);
+    }
+
+    /// Begins anew, with a snapshot of revision 100, and stores what waits.
+    private ChainStart resume(String name, long compactRevision) throws Exception {
+        var setup =
+                new ArchiverSetup(
+                        "uid",
+                        LINEAGE,
+                        unasked(WatchClient.class),
+                        unasked(Etcd.class),
+                        List::of,
+                        _ -> new Base(LINEAGE, 100, compactRevision, Instant.EPOCH),
+                        BackupRepository.open(store, "test"),
+                        log,
+                        name,
+                        KEY,
+                        new ChainKeys(root.resolve("chains"), AgeRecipients.NONE),
+                        root.resolve("spool"),
+                        () -> {},
+                        ArchiveSettings.DEFAULT,
+                        InstantSource.fixed(Instant.EPOCH));
+        var start = new ResumePointResolver(setup, spool, new ArchiverProgress(spool)).resume();
+        assertThat(start.position().revision()).isEqualTo(100);
+        publishAll();
+        return start;
+    }
+
+    private static <T> T unasked(Class<T> members) {
+        return members.cast(
+                Proxy.newProxyInstance(
+                        members.getClassLoader(),
+                        new Class<?>[] {members},
+                        (_, method, _) -> {
+                            throw new AssertionError("nobody asks for " + method.getName());
+                        }));
+    }
+
+    private List<Long> stored() throws IOException {
+        return log.catalogue().segments().stream().map(Entry::first).toList();
+    }
+
+    @Test
+    void whatLiesBeforeANewChainIsStoredThoughTheStoreSeemsToLackWhatItFollows() throws Exception {
+        var shown = spooled(LogPosition.start(LINEAGE, 0), 30);
+        log.publish(shown);
+        var hidden = spooled(shown.end(), 19);
+        var waiting = spooled(hidden.end(), 50);
+        var afterGap = spooled(LogPosition.start(LINEAGE, 120), 10);
+        Files.delete(hidden.file());
+
+        var last =
+                new SpoolRecovery(spool, KEY.verifyingKey())
+                        .take(LINEAGE, Optional.of(shown.segment()), ChainKey.NONE);
+        publishAll();
+
+        assertThat(last).contains(afterGap.segment());
+        assertThat(stored()).containsExactly(1L, waiting.first(), afterGap.first());
+    }
+
+    /// Another manager went on from a snapshot while this one was cut off.
+    @Test
+    void whatAStoreLacksIsStoredThoughItHasLaterChanges() throws Exception {
+        var shown = spooled(LogPosition.start(LINEAGE, 0), 30);
+        spool.add(shown);
+        publishAll();
+        var waiting = spooled(shown.end(), 19);
+        var others = spooled(LogPosition.start(LINEAGE, 80), 20);
+        log.publish(others);
+        Files.delete(others.file());
+
+        var last =
+                new SpoolRecovery(spool, KEY.verifyingKey())
+                        .take(LINEAGE, Optional.of(others.segment()), ChainKey.NONE);
+        publishAll();
+
+        assertThat(last).isEmpty();
+        assertThat(stored()).containsExactly(1L, waiting.first(), others.first());
+        assertThat(waiting.file()).doesNotExist();
+    }
+
+    @Test
+    void whatTheArchiveWillComePastIsNotStored() throws Exception {
+        var shown = spooled(LogPosition.start(LINEAGE, 0), 30);
+        log.publish(shown);
+        var lost = spooled(shown.end(), 19);
+        var waiting = spooled(lost.end(), 50);
+        Files.delete(lost.file());
+
+        var last =
+                new SpoolRecovery(spool, KEY.verifyingKey())
+                        .take(LINEAGE, Optional.of(shown.segment()), ChainKey.NONE);
+        publishAll();
+
+        assertThat(last).isEmpty();
+        assertThat(stored()).containsExactly(1L);
+        assertThat(waiting.file()).exists();
+    }
+
+    /// Else the changes of a cluster that was set back meanwhile would be tied to the old ones.
+    @Test
+    void whoGoesOnFromTheSpoolKnowsByWhatTheClusterShowsThatItIsTheSame() throws Exception {
+        var start = LogPosition.start(LINEAGE, 0);
+        spooled(start, 100);
+        try (var tail = ActiveSegment.open(root.resolve("tail"), start)) {
+            write(tail, 99);
+
+            assertThat(resume("store").beforeLast()).contains(tail.position().hash());
+        }
+    }
+
+    @Test
+    void whatTheDiskChangedBeforeItWasSealedIsAskedOfTheClusterAgain() throws Exception {
+        var good = spooled(LogPosition.start(LINEAGE, 0), 100);
+        LocalSegment changed;
+        try (var tail = ActiveSegment.open(spool.tail(), good.end())) {
+            write(tail, 3);
+            tail.begin(104);
+            tail.event(false, new byte[1]);
+            // Now it is in the file.
+            tail.abandon();
+            try (var file = new RandomAccessFile(spool.tail().toFile(), "rw")) {
+                file.seek(1 + Long.BYTES + 1 + Integer.BYTES);
+                file.write(99);
+            }
+            changed =
+                    tail.seal(
+                            spool.of(LINEAGE),
+                            new ActiveSegment.Surroundings(AuthState.UNKNOWN, List.of()),
+                            KEY);
+        }
+
+        resume("store");
+
+        assertThat(stored()).containsExactly(1L);
+        assertThat(changed.file()).exists();
+    }
+
+    @Test
+    void aFileThatCannotBeReadKeepsNoOtherFromTheStore() throws Exception {
+        spooled(LogPosition.start(LINEAGE, 0), 100);
+        var bad = spooled(LogPosition.start(LINEAGE, 300), 10).file();
+        Files.delete(bad);
+        Files.createDirectory(bad);
+
+        resume("store");
+
+        assertThat(stored()).containsExactly(1L);
+    }
+
+    @Test
+    void whatIsStoredMakesRoomThoughTheDiskTakesNoRecordOfIt() throws Exception {
+        spool.add(spooled(LogPosition.start(LINEAGE, 0), 30));
+        Files.createDirectory(root.resolve("spool/archived.json"));
+        var progress = new ArchiverProgress(spool);
+        progress.startFrom(LINEAGE, 30, 0);
+
+        new SegmentUploader(spool, log, () -> {}, progress).next(Duration.ZERO);
+
+        assertThat(stored()).containsExactly(1L);
+        assertThat(progress.status().archivedRevision()).isEqualTo(30);
+        assertThat(spool.size()).isZero();
+        assertThat(spool.bytes()).isZero();
+    }
+
+    @Test
+    void whoseSpoolIsDamagedWhileHeRunsBeginsAnew() throws Exception {
+        var sealed = spooled(LogPosition.start(LINEAGE, 0), 30);
+        spool.add(sealed);
+        var bytes = Files.readAllBytes(sealed.file());
+        bytes[bytes.length / 2] ^= 1;
+        Files.write(sealed.file(), bytes);
+        var progress = new ArchiverProgress(spool);
+
+        new SegmentUploader(spool, log, () -> {}, progress).next(Duration.ZERO);
+
+        assertThatThrownBy(progress::throwFailure).hasMessageContaining("lost or changed");
+        assertThat(stored()).isEmpty();
+        assertThat(spool.leftovers(KEY.verifyingKey())).isEmpty();
+        assertThat(sealed.file()).doesNotExist();
+    }
+
+    @Test
+    void whoseStoreIsAwayGoesOnTrying() throws Exception {
+        spool.add(spooled(LogPosition.start(LINEAGE, 0), 30));
+        var progress = new ArchiverProgress(spool);
+
+        var done =
+                new SegmentUploader(
+                                spool,
+                                log,
+                                () -> {
+                                    throw new IOException("away");
+                                },
+                                progress)
+                        .next(Duration.ZERO);
+
+        assertThat(done).isFalse();
+        assertThatCode(progress::throwFailure).doesNotThrowAnyException();
+    }
+
+    /// The store before has died.
+    @Test
+    void nothingIsMissingInAStoreBeforeWhatFollowsThatOfAnother() throws Exception {
+        var first = spooled(LogPosition.start(LINEAGE, 0), 30);
+        spool.add(first);
+        publishAll();
+        spooled(first.end(), 19);
+        store.close();
+        open("another");
+
+        resume("another");
+
+        assertThat(stored()).containsExactly(31L);
+        assertThat(log.catalogue().cutOff(_ -> ChainKey.NONE)).isEmpty();
+        assertThat(log.catalogue().gaps())
+                .singleElement()
+                .satisfies(gap -> {
+                    assertThat(gap.first()).isEqualTo(30);
+                    assertThat(gap.last()).isEqualTo(30);
+                });
+    }
+
+    /// What lay between the two is lost: no store has it.
+    @Test
+    void theOtherStoreIsNotSaidToHaveMoreThanItGot() throws Exception {
+        var first = spooled(LogPosition.start(LINEAGE, 0), 30);
+        spool.add(first);
+        publishAll();
+        var lost = spooled(first.end(), 30);
+        spooled(lost.end(), 10);
+        Files.delete(lost.file());
+        store.close();
+        open("another");
+
+        resume("another");
+
+        assertThat(stored()).containsExactly(61L);
+        assertThat(log.catalogue().gaps()).isEmpty();
+        assertThat(log.catalogue().cutOff(_ -> ChainKey.NONE)).hasSize(1);
+    }
+
+    @Test
+    void beforeTheStartOfAChainOnlyItsSnapshotCanBeElsewhere() throws Exception {
+        spool.add(spooled(LogPosition.start(LINEAGE, 0), 30));
+        publishAll();
+        spooled(LogPosition.start(LINEAGE, 20), 20);
+        store.close();
+        open("another");
+
+        var left = new SpoolRecovery(spool, KEY.verifyingKey());
+        assertThat(left.elsewhere(LINEAGE, ChainKey.NONE, Set.of(20L), Instant.EPOCH)).isEmpty();
+        assertThat(left.elsewhere(LINEAGE, ChainKey.NONE, Set.of(), Instant.EPOCH))
+                .hasValueSatisfying(snapshot -> assertThat(snapshot.last()).isEqualTo(20));
+    }
+
+    /// While the changes waited for the store that died, the spool became full.
+    @Test
+    void whatWasCompactedBehindThemIsAGap() throws Exception {
+        var first = spooled(LogPosition.start(LINEAGE, 0), 30);
+        spool.add(first);
+        publishAll();
+        spooled(first.end(), 19);
+        store.close();
+        open("another");
+
+        resume("another", 90);
+
+        assertThat(stored()).containsExactly(31L);
+        assertThat(log.catalogue().gaps().getLast())
+                .satisfies(gap -> {
+                    assertThat(gap.first()).isEqualTo(50);
+                    assertThat(gap.last()).isEqualTo(89);
+                    assertThat(gap.intended()).isFalse();
+                });
+    }
+
+    @Test
+    void whatAStoreHasLostIsMissingStill() throws Exception {
+        var first = spooled(LogPosition.start(LINEAGE, 0), 30);
+        spool.add(first);
+        publishAll();
+        spooled(first.end(), 19);
+        log.delete(log.catalogue().segments().getFirst());
+        store.close();
+        open("store");
+
+        resume("store");
+
+        assertThat(stored()).containsExactly(31L);
+        assertThat(log.catalogue().gaps()).isEmpty();
+        assertThat(log.catalogue().cutOff(_ -> ChainKey.NONE)).hasSize(1);
+    }
+}

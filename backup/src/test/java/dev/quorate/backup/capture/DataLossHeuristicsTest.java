@@ -1,0 +1,133 @@
+package dev.quorate.backup.capture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.backup.capture.DataLossHeuristics.Figures;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.ContentDigest;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.SignatureStatus;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.spec.value.MemberId;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+public class DataLossHeuristicsTest {
+    private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
+    private static final SigningKey KEY = SigningKey.create();
+
+    /// Snapshots of one cluster, each judged by those before it.
+    private final List<Backup> taken = new ArrayList<>();
+
+    private Backup take(Duration at, long revision, long keys) {
+        return take(at, revision, keys, 0);
+    }
+
+    private Backup take(Duration at, long revision, long keys, long archived) {
+        var figures = new Figures(START.plus(at), revision, keys);
+        var nobody = new ClusterView(figures.takenAt(), Optional.empty(), List.of());
+        var suspicions =
+                DataLossHeuristics.of(figures, taken, archived, KEY.verifyingKey(), nobody);
+        var backup =
+                new Backup(
+                        manifest(figures, suspicions),
+                        new SignatureStatus.Signed(KEY.verifyingKey()),
+                        Optional.empty(),
+                        false);
+        taken.add(backup);
+        return backup;
+    }
+
+    public static Manifest manifest(Figures figures, List<String> suspicions) {
+        var digest = new ContentDigest("0".repeat(64), 100);
+        return new Manifest(
+                "dev",
+                "uid",
+                new LineageId("00000000000000c1-aa"),
+                "00000000000000c1",
+                "3.6.16",
+                "3.6.0",
+                new Manifest.Source("dev-1", new MemberId(1), figures.revision()),
+                figures.revision(),
+                -1,
+                figures.keys(),
+                42,
+                digest,
+                digest,
+                Optional.empty(),
+                new Manifest.Auth(false, 1),
+                "test",
+                figures.takenAt(),
+                figures.takenAt(),
+                suspicions);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 24, 7 * 24})
+    void keysThatAreGoneForAWeekAreNotMissedAnyMore(int hours) {
+        var every = Duration.ofHours(hours);
+        take(Duration.ZERO, 1_000, 100);
+
+        var at = every;
+        for (; at.compareTo(every.plusDays(7)) < 0; at = at.plus(every)) {
+            assertThat(take(at, 1_000 + at.toHours(), 20).manifest().suspicions())
+                    .singleElement()
+                    .asString()
+                    .startsWith("more than half of the keys are gone: 20, and 100 in ");
+        }
+
+        assertThat(take(at, 1_000 + at.toHours(), 20).manifest().suspect()).isFalse();
+        assertThat(take(at.plus(every), 1_001 + at.toHours(), 21).manifest().suspect()).isFalse();
+    }
+
+    @Test
+    void aRevisionThatFellStaysSuspect() {
+        take(Duration.ZERO, 1_000, 100);
+        take(Duration.ofDays(1), 900, 100);
+
+        assertThat(take(Duration.ofDays(30), 950, 100).manifest().suspicions())
+                .singleElement()
+                .asString()
+                .startsWith("the revision fell from 1000 ");
+    }
+
+    /// The last snapshot from before may be of long ago.
+    @Test
+    void aRevisionBelowWhatIsArchivedIsSuspect() {
+        take(Duration.ZERO, 400, 100, 400);
+
+        assertThat(take(Duration.ofHours(1), 600, 100, 1_000).manifest().suspicions())
+                .containsExactly("the revision fell from 1000, which is archived, to 600");
+        assertThat(take(Duration.ofHours(2), 1_000, 100, 1_000).manifest().suspect()).isFalse();
+    }
+
+    private static List<String> alarmed(String alarm) {
+        return DataLossHeuristics.of(
+                new Figures(START, 1_000, 100),
+                List.of(),
+                0,
+                KEY.verifyingKey(),
+                ServingMembers.telling(alarm));
+    }
+
+    /// etcd 3.5 raises it without a member.
+    @Test
+    void anAlarmThatNamesNobodyBlamesNobody() {
+        assertThat(alarmed("alarm:CORRUPT "))
+                .containsExactly(
+                        "etcd has raised the alarm CORRUPT, and does not tell for which member");
+        assertThat(alarmed("memberID:3 alarm:CORRUPT "))
+                .containsExactly("etcd has raised the alarm CORRUPT for member c-3");
+        assertThat(alarmed("memberID:3 alarm:NOSPACE ")).isEmpty();
+    }
+}

@@ -1,0 +1,99 @@
+package dev.quorate.backup.capture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
+import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.MemberHash;
+import dev.quorate.manager.etcd.MemberList;
+import dev.quorate.manager.spec.value.MemberId;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+
+/// Whose word makes a new snapshot `true`.
+class SnapshotHashCheckTest {
+    private static final Endpoint SOURCE = new Endpoint("10.0.0.1", 1);
+    private static final Endpoint OTHER = new Endpoint("10.0.0.2", 2);
+
+    private final SmallEtcd data = new SmallEtcd(new Random(1));
+    @TempDir private Path root;
+    private Path file;
+
+    @BeforeEach
+    void take() throws IOException {
+        for (int i = 0; i < 5; i++) {
+            data.write(Instant.EPOCH, "value-" + i);
+        }
+        file = Files.write(root.resolve("snapshot.db"), data.snapshot());
+    }
+
+    private static MemberId id(Endpoint member) {
+        return new MemberId(member.port());
+    }
+
+    /// Members that all have the same data, of which some answer.
+    private Etcd members(Set<Endpoint> answering) {
+        return (Etcd)
+                Proxy.newProxyInstance(
+                        Etcd.class.getClassLoader(),
+                        new Class<?>[] {Etcd.class},
+                        (_, method, arguments) -> {
+                            var member = (Endpoint) arguments[0];
+                            if (!answering.contains(member)) {
+                                throw new EtcdException(
+                                        EtcdException.Kind.DEADLINE, member + " does not answer");
+                            }
+                            return switch (method.getName()) {
+                                case "members" -> new MemberList(1, id(member), 1, true, List.of());
+                                case "hash" -> hash(member);
+                                default ->
+                                        throw new AssertionError(
+                                                "nobody asks for " + method.getName());
+                            };
+                        });
+    }
+
+    private MemberHash hash(Endpoint member) {
+        var hash = data.hash(data.revision(), data.compactRevision()).value();
+        return new MemberHash(id(member), data.revision(), data.compactRevision(), hash);
+    }
+
+    private Optional<Sampled> proof(List<Endpoint> members, Set<Endpoint> answering)
+            throws Exception {
+        try (var snapshot = SnapshotFile.open(file)) {
+            return new SnapshotHashCheck(members(answering), InstantSource.system())
+                    .compare(snapshot, data.revision(), id(SOURCE), members)
+                    .proof();
+        }
+    }
+
+    @Test
+    void noMemberVouchesAloneForWhatItGave() throws Exception {
+        var both = List.of(SOURCE, OTHER);
+
+        assertThat(proof(both, Set.of(SOURCE))).isEmpty();
+        assertThat(proof(both, Set.of(OTHER))).isPresent();
+        assertThat(proof(both, Set.of(SOURCE, OTHER)))
+                .get()
+                .extracting(Sampled::members)
+                .isEqualTo(List.of(id(SOURCE), id(OTHER)));
+        assertThat(proof(List.of(SOURCE), Set.of(SOURCE))).isPresent();
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.backup.capture;
-
-import org.jspecify.annotations.NullMarked;

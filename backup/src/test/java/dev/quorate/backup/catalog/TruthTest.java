@@ -1,0 +1,283 @@
+package dev.quorate.backup.catalog;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.log.segment.ActiveSegment;
+import dev.quorate.backup.log.segment.ChainKey;
+import dev.quorate.backup.log.segment.HashKvSample;
+import dev.quorate.backup.log.segment.LogPosition;
+import dev.quorate.backup.log.segment.SegmentEncryption;
+import dev.quorate.backup.log.segment.Segments;
+import dev.quorate.backup.log.segment.StoredCluster;
+import dev.quorate.backup.repository.AgeTestKeys;
+import dev.quorate.backup.repository.GoldenBackup;
+import dev.quorate.backup.verify.BackupVerifier;
+import dev.quorate.backup.verify.BackupVerifier.Verdict;
+import dev.quorate.backup.verify.RepositoryCheck;
+import dev.quorate.backup.verify.RepositoryCheck.Known;
+import dev.quorate.backup.verify.VerifyOptions;
+import dev.quorate.manager.etcd.WatchClient.AuthState;
+import dev.quorate.manager.spec.value.MemberId;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// A backup is held against what members said of their data.
+class TruthTest {
+    private static final int THEIRS = 1_234_567_890;
+    private static final MemberId OTHER = new MemberId(2);
+
+    @TempDir private Path root;
+    private StoredCluster stored;
+    private Manifest manifest;
+    private AgeIdentities identities = AgeIdentities.NONE;
+
+    @BeforeEach
+    void store() throws Exception {
+        stored = new StoredCluster(root);
+        manifest = stored.snapshot(GoldenBackup.NOON);
+    }
+
+    @AfterEach
+    void close() {
+        stored.close();
+    }
+
+    private HashKvSample mark(MemberId member, int hash) {
+        return new HashKvSample(
+                member, manifest.revision(), manifest.compactRevision(), hash, GoldenBackup.NOON);
+    }
+
+    /// One that has the data of the backup.
+    private HashKvSample agreeing(MemberId member) {
+        return mark(member, (int) manifest.hashKv());
+    }
+
+    private void archive(HashKvSample... marks) throws Exception {
+        archive(SegmentEncryption.NONE, marks);
+    }
+
+    private void archive(SegmentEncryption sealing, HashKvSample... marks) throws Exception {
+        var local = Files.createDirectories(root.resolve("local"));
+        var start = LogPosition.start(StoredCluster.LINEAGE, manifest.revision(), sealing.key());
+        try (var tail = ActiveSegment.open(local.resolve("tail"), start, sealing)) {
+            Segments.add(tail, manifest.revision() + 1);
+            var around = new ActiveSegment.Surroundings(new AuthState(false, 1), List.of(marks));
+            stored.log.publish(tail.seal(local, around, stored.key));
+        }
+    }
+
+    private VerifyOptions looker() {
+        return new VerifyOptions(Optional.of(stored.key), "test", InstantSource.system(), () -> {});
+    }
+
+    private Verdict verify() throws Exception {
+        return verify(VerificationLevel.HASHKV);
+    }
+
+    private Verdict verify(VerificationLevel level) throws Exception {
+        return new BackupVerifier(stored.backups, stored.key.verifyingKey(), looker())
+                .with(stored.log.openedBy(identities), stored.log.catalogue())
+                .verify(
+                        stored.find(manifest),
+                        level,
+                        ScratchDirectory.at(root.resolve("scratch")),
+                        TransferListener.none());
+    }
+
+    /// A put of a new key, at a revision below 16,384.
+    private static byte[] put(long revision) {
+        var low = (byte) (revision | 0x80);
+        var high = (byte) (revision >>> 7);
+        return new byte[] {0x0a, 1, 'k', 0x10, low, high, 0x18, low, high, 0x20, 1, 0x2a, 1, 'v'};
+    }
+
+    /// One change behind the backup, after which two members had other data.
+    private void archiveWrongChange() throws Exception {
+        long revision = manifest.revision() + 1;
+        var marks =
+                Stream.of(new MemberId(1), OTHER)
+                        .map(member ->
+                                new HashKvSample(
+                                        member,
+                                        revision,
+                                        manifest.compactRevision(),
+                                        THEIRS,
+                                        GoldenBackup.NOON))
+                        .toList();
+        var start = stored.start(manifest.revision());
+        var local = Files.createDirectories(root.resolve("local"));
+        try (var tail = ActiveSegment.open(local.resolve("tail"), start)) {
+            tail.begin(revision);
+            tail.event(false, put(revision));
+            tail.end(GoldenBackup.NOON, GoldenBackup.NOON);
+            var around = new ActiveSegment.Surroundings(new AuthState(false, 1), marks);
+            stored.log.publish(tail.seal(local, around, stored.key));
+        }
+    }
+
+    @Test
+    void changesThatAreWrongDoNotMakeABackupDamagedThatWasTrueBeforeThem() throws Exception {
+        archive(agreeing(OTHER));
+        verify();
+        stored.log.delete(stored.log.catalogue().segments().getFirst());
+        archiveWrongChange();
+
+        var findings =
+                new RepositoryCheck(
+                                stored.backups,
+                                stored.log,
+                                stored.key.verifyingKey(),
+                                looker(),
+                                Known.NOTHING,
+                                ScratchDirectory.at(root.resolve("scratch")),
+                                TransferListener.none())
+                        .run(100, VerificationLevel.HASHKV);
+
+        assertThat(findings.problems())
+                .singleElement()
+                .satisfies(problem -> {
+                    assertThat(problem.object()).isEqualTo("log/" + StoredCluster.LINEAGE);
+                    assertThat(problem.affected())
+                            .extracting(RecoveryWindow.Hole::first)
+                            .containsExactly(manifest.revision() + 1);
+                });
+        assertThat(findings.good()).contains(manifest.id());
+        assertThat(stored.find(manifest).level()).isEqualTo(VerificationLevel.HASHKV);
+    }
+
+    @Test
+    void changesThatAreWrongMakeABackupDamagedThatNobodyVouchedFor() throws Exception {
+        archiveWrongChange();
+
+        assertThat(verify().level()).isEqualTo(VerificationLevel.DAMAGED);
+        assertThat(stored.find(manifest).level()).isEqualTo(VerificationLevel.DAMAGED);
+    }
+
+    /// Proofs lie in the clear: with a hash, somebody could tell whether a guess of encrypted data
+    /// is right.
+    @Test
+    void whatIsKeptOfAContradictionHasNoHash() throws Exception {
+        archive(mark(new MemberId(1), THEIRS), mark(OTHER, THEIRS));
+
+        verify();
+
+        var proof = stored.find(manifest).proof().orElseThrow();
+        assertThat(proof.level()).isEqualTo(VerificationLevel.DAMAGED);
+        assertThat(proof.problem().orElseThrow())
+                .contains("HashKV")
+                .doesNotContain("" + THEIRS, "" + manifest.hashKv());
+    }
+
+    @Test
+    void onlyWhatMembersSayTakesBackWhatTheySaidAgainstIt() throws Exception {
+        archive(mark(new MemberId(1), THEIRS), mark(OTHER, THEIRS));
+        verify();
+
+        for (var level : List.of(VerificationLevel.CHECKSUM, VerificationLevel.STRUCTURE)) {
+            assertThat(verify(level).problem()).contains(Backup.CONTRADICTED);
+            assertThat(stored.find(manifest).level()).isEqualTo(VerificationLevel.DAMAGED);
+            assertThat(stored.find(manifest).problem()).contains(Backup.CONTRADICTED);
+        }
+
+        stored.log.delete(stored.log.catalogue().segments().getFirst());
+        assertThat(verify().problem())
+                .get()
+                .asString()
+                .endsWith("no member was asked for its HashKV after it");
+        archive(agreeing(OTHER));
+        assertThat(verify().ok()).isTrue();
+        assertThat(stored.find(manifest).level()).isEqualTo(VerificationLevel.HASHKV);
+    }
+
+    @Test
+    void anObjectThatWasAwayForAWhileIsStillNotWhatMembersHad() throws Exception {
+        archive(mark(new MemberId(1), THEIRS), mark(OTHER, THEIRS));
+        verify();
+        var data = stored.file(manifest, "data.zst");
+        var away = Files.move(data, root.resolve("away"));
+        assertThat(verify().problem()).get().asString().contains("gone");
+        Files.move(away, data);
+
+        assertThat(verify(VerificationLevel.STRUCTURE).problem()).contains(Backup.CONTRADICTED);
+        assertThat(stored.find(manifest).level()).isEqualTo(VerificationLevel.DAMAGED);
+    }
+
+    /// It may be the member that is damaged: the backup stays what it is, and somebody has to look.
+    @Test
+    void whatOneMemberSaysAgainstItIsToldAndNotKept() throws Exception {
+        archive(mark(OTHER, THEIRS));
+
+        assertThat(verify().problem()).get().asString().contains("the only member that was asked");
+        assertThat(stored.find(manifest).level()).isEqualTo(VerificationLevel.STRUCTURE);
+        assertThat(stored.find(manifest).problem()).isEmpty();
+    }
+
+    @Test
+    void noMemberVouchesAloneForWhatItGave() throws Exception {
+        archive(agreeing(manifest.source().member()));
+
+        var verdict = verify();
+
+        assertThat(verdict.level()).isEqualTo(VerificationLevel.STRUCTURE);
+        assertThat(verdict.problem()).isEmpty();
+        assertThat(verdict.note()).get().asString().contains("the member that gave it");
+    }
+
+    @Test
+    void anotherMemberVouchesForIt() throws Exception {
+        archive(agreeing(OTHER));
+
+        assertThat(verify().level()).isEqualTo(VerificationLevel.HASHKV);
+    }
+
+    @Test
+    void theOnlyMemberOfAClusterVouchesForIt() throws Exception {
+        var card = GoldenBackup.card("uid-1");
+        assertThat(card.members())
+                .extracting(ClusterManifest.Member::id)
+                .containsExactly(manifest.source().member());
+        stored.backups.claim(card, stored.key);
+        archive(agreeing(manifest.source().member()));
+
+        assertThat(verify().level()).isEqualTo(VerificationLevel.HASHKV);
+    }
+
+    @Test
+    void whatMembersSaidAndNobodyHereCanReadLeavesItSound() throws Exception {
+        archive(new SegmentEncryption(ChainKey.random(), AgeTestKeys.RECIPIENTS), agreeing(OTHER));
+        expectSound("encrypted for " + AgeTestKeys.RECIPIENT);
+
+        identities = AgeTestKeys.right(root);
+        assertThat(verify().level()).isEqualTo(VerificationLevel.HASHKV);
+
+        var segment = stored.log.catalogue().segments().getFirst().key().text();
+        var file = root.resolve("store").resolve(segment);
+        var bytes = Files.readAllBytes(file);
+        bytes[150] ^= 1;
+        Files.delete(file);
+        Files.write(file, bytes);
+        expectSound("is corrupt");
+    }
+
+    private void expectSound(String why) throws Exception {
+        var verdict = verify();
+
+        assertThat(verdict.level()).isEqualTo(VerificationLevel.STRUCTURE);
+        assertThat(verdict.note()).get().asString().contains(why);
+    }
+}

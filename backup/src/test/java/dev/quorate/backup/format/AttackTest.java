@@ -1,0 +1,435 @@
+package dev.quorate.backup.format;
+
+import static dev.quorate.backup.log.segment.StoredCluster.copy;
+import static dev.quorate.backup.log.segment.StoredCluster.replace;
+import static dev.quorate.backup.repository.GoldenBackup.NOON;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.archiver.PendingBaseSnapshot;
+import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.log.segment.ChainHash;
+import dev.quorate.backup.log.segment.ChainKey;
+import dev.quorate.backup.log.segment.LocalSegment;
+import dev.quorate.backup.log.segment.LogPosition;
+import dev.quorate.backup.log.segment.SegmentEncryption;
+import dev.quorate.backup.log.segment.StoredCluster;
+import dev.quorate.backup.repository.AgeTestKeys;
+import dev.quorate.backup.repository.GoldenBackup;
+import dev.quorate.backup.verify.HighWatermark;
+import dev.quorate.backup.verify.RepositoryCheck.Known;
+import dev.quorate.backup.verify.RepositoryProblem;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.state.file.StateDirectory;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/// What somebody can do who has a writer's credentials for the store and not the cluster's key: it
+/// is named, nothing of it is chosen, and what was good before is still offered.
+class AttackTest {
+    private static final SigningKey STRANGER = SigningKey.create();
+
+    @TempDir private Path root;
+    private StoredCluster stored;
+    private Manifest good;
+    private Manifest newest;
+    private List<LocalSegment> segments;
+
+    @BeforeEach
+    void store() throws Exception {
+        stored = new StoredCluster(root);
+        good = stored.snapshot(NOON);
+        newest = stored.snapshot(NOON.plusSeconds(3600));
+        segments = stored.segments(stored.start(good.revision()), 4);
+        assertThat(stored.verify().ok()).isTrue();
+    }
+
+    @AfterEach
+    void close() {
+        stored.close();
+    }
+
+    @Test
+    void aPlantedSnapshotOfAStrangerIsShownAndNeverChosen() throws Exception {
+        var planted = stored.snapshot(NOON.plusSeconds(7200), STRANGER);
+
+        stored.expectNamed("signed by another key");
+
+        assertThat(stored.chosen()).contains(newest.id()).isNotEqualTo(Optional.of(planted.id()));
+    }
+
+    @Test
+    void aManifestThatAStrangerSignedAnewIsNotChosen() throws Exception {
+        var file = stored.file(newest, "manifest.json");
+        var fields = CanonicalJson.read(Files.readAllBytes(file));
+        fields.remove("signature");
+        fields.remove("signer");
+        fields.put("suspicions", List.of());
+        replace(file, SignedJson.write(fields, STRANGER));
+
+        stored.expectNamed("signed by another key");
+
+        assertThat(stored.chosen()).contains(good.id());
+    }
+
+    @Test
+    void aManifestWithItsSignatureTakenOffIsNotChosen() throws Exception {
+        var file = stored.file(newest, "manifest.json");
+        var fields = CanonicalJson.read(Files.readAllBytes(file));
+        fields.remove("signature");
+        replace(file, CanonicalJson.bytes(fields));
+
+        stored.expectNamed("not signed");
+
+        assertThat(stored.chosen()).contains(good.id());
+    }
+
+    /// In a long, a hundred times the second is less than nothing.
+    @ParameterizedTest
+    @ValueSource(longs = {1L << 50, 1_050_000_000_000_000_000L, Long.MAX_VALUE})
+    void aPlantedSizeTakesNobodysTurn(long bytes) throws Exception {
+        var planted = stored.snapshot(NOON.plusSeconds(7200), STRANGER);
+        var file = stored.file(planted, "manifest.json");
+        var fields = CanonicalJson.read(Files.readAllBytes(file));
+        fields.remove("signature");
+        fields.put("stored", Map.of("sha256", planted.stored().sha256(), "bytes", bytes));
+        fields.put("verifiedAt", Instant.EPOCH.toString());
+        replace(file, CanonicalJson.bytes(fields));
+
+        var share = stored.verify(HighWatermark.NONE, Optional.empty(), 10);
+        var whole = stored.verify();
+
+        assertThat(share.verdicts())
+                .extracting(at -> at.backup().id())
+                .containsOnlyOnce(planted.id());
+        assertThat(share.verdicts()).hasSize(2);
+        assertThat(whole.verdicts())
+                .extracting(at -> at.backup().id())
+                .containsExactlyInAnyOrder(good.id(), newest.id(), planted.id());
+        assertThat(whole.bytes()).isBetween(1L, 1L << 30);
+    }
+
+    @Test
+    void theDataOfAnotherBackupIsFound() throws Exception {
+        var other = GoldenBackup.unpack("3.7.3-history", Files.createDirectory(root.resolve("x")));
+        var planted =
+                stored.backups.publish(
+                        other,
+                        GoldenBackup.draft(other, NOON.plusSeconds(60)),
+                        stored.key,
+                        GoldenBackup.around());
+        copy(stored.file(planted, "data.zst"), stored.file(newest, "data.zst"));
+
+        var findings = stored.expectNamed(newest.id().toString());
+
+        assertThat(findings.good()).contains(planted.id());
+        assertThat(stored.chosen()).contains(planted.id());
+        assertThatThrownBy(() ->
+                        stored.backups.fetch(
+                                newest, root.resolve("out.db"), TransferListener.none()))
+                .isInstanceOfSatisfying(
+                        OperatorException.class,
+                        refused -> assertThat(refused.failure()).isEqualTo(Failure.MISMATCH));
+    }
+
+    @Test
+    void anOldManifestIsNoNewerBackup() throws Exception {
+        // Replayed under a later time, so that it would be the newest.
+        var later = new BackupId(NOON.plusSeconds(9000), good.revision());
+        var folder =
+                Objects.requireNonNull(
+                                Objects.requireNonNull(stored.file(good, "x").getParent())
+                                        .getParent())
+                        .resolve(later.folder());
+        copy(stored.file(good, "manifest.json"), folder.resolve("manifest.json"));
+        copy(stored.file(good, "data.zst"), folder.resolve("data.zst"));
+
+        stored.expectNamed("another's place");
+
+        assertThat(stored.chosen()).contains(newest.id());
+    }
+
+    @Test
+    void aBackupOfAnotherClusterOrLineageIsNotTakenForOurs() throws Exception {
+        var elsewhere = root.resolve("store/prod/snapshots/00000000000000ff-ffff");
+        copy(
+                stored.file(newest, "manifest.json"),
+                elsewhere.resolve(newest.id().folder()).resolve("manifest.json"));
+
+        stored.expectNamed("another's place");
+
+        assertThat(stored.chosen()).contains(newest.id());
+    }
+
+    @Test
+    void aPlantedSegmentIsNotRead() throws Exception {
+        stored.segments(segments.getLast().end(), 2, STRANGER);
+
+        stored.expectNamed("signed by another key");
+
+        assertThat(stored.window().ranges().getFirst().last()).isEqualTo(segments.getLast().last());
+    }
+
+    @Test
+    void aSegmentInThePlaceOfAnotherIsNotRead() throws Exception {
+        copy(stored.file(segments.get(1)), stored.file(segments.get(2)));
+
+        var findings = stored.expectNamed("not in its place");
+
+        assertThat(findings.problems())
+                .anySatisfy(problem -> assertThat(problem.affected()).isNotEmpty());
+        assertThat(stored.window().ranges().getFirst().last()).isEqualTo(segments.get(1).last());
+    }
+
+    @Test
+    void aSegmentOfAnotherChainOfOurOwnIsNotMixedIn() throws Exception {
+        // Rightly signed, of the same revisions, from a history that was rolled back.
+        Files.delete(stored.file(segments.get(2)));
+        stored.segments(
+                new LogPosition(
+                        StoredCluster.LINEAGE,
+                        segments.get(1).last(),
+                        ChainHash.start(StoredCluster.LINEAGE, 1, ChainKey.NONE)),
+                1);
+
+        var findings = stored.verify();
+
+        assertThat(findings.ok()).isFalse();
+        assertThat(stored.window().ranges().getFirst().last()).isEqualTo(segments.get(1).last());
+    }
+
+    @Test
+    void aSegmentThatWasCutOffIsNamedTruncated() throws Exception {
+        var file = stored.file(segments.get(3));
+        var bytes = Files.readAllBytes(file);
+        replace(file, Arrays.copyOf(bytes, bytes.length - 100));
+
+        stored.expectNamed("truncated");
+    }
+
+    @Test
+    void aSegmentTakenAwayFromTheMiddleIsMissed() throws Exception {
+        Files.delete(stored.file(segments.get(1)));
+
+        var findings = stored.verify();
+
+        assertThat(findings.ok()).isFalse();
+        assertThat(findings.problems())
+                .anySatisfy(problem -> assertThat(problem.problem()).contains("missing"));
+        assertThat(stored.window().ranges().getFirst().last()).isEqualTo(segments.get(0).last());
+    }
+
+    @Test
+    void aBeginningTakenAwayIsMissed() throws Exception {
+        Files.delete(stored.file(segments.get(0)));
+
+        stored.expectNamed("missing");
+    }
+
+    /// Who continues the chain can tell, though he cannot read it.
+    @Test
+    void aBeginningOfAnEncryptedLogTakenAwayIsMissed() throws Exception {
+        var sealing = new SegmentEncryption(ChainKey.random(), AgeTestKeys.RECIPIENTS);
+        try (var sealed =
+                new StoredCluster(Files.createDirectory(root.resolve("sealed")), sealing)) {
+            var revision = sealed.snapshot(NOON).revision();
+            var behind = sealed.segments(sealed.start(revision), 3);
+            var known =
+                    new Known(
+                            HighWatermark.NONE,
+                            Optional.empty(),
+                            Optional.empty(),
+                            _ -> sealing.key(),
+                            Optional.empty());
+            assertThat(sealed.verify(known).ok()).isTrue();
+            Files.delete(sealed.file(behind.getFirst()));
+
+            assertThat(sealed.verify(known).problems())
+                    .singleElement()
+                    .satisfies(problem ->
+                            assertThat(problem.problem())
+                                    .startsWith(
+                                            "segments before revision %d are missing"
+                                                    .formatted(behind.get(1).first())));
+        }
+    }
+
+    /// While etcd compacts, no later snapshot has what the first ones had.
+    @Test
+    void theFirstSnapshotsTakenAwayAreMissed() throws Exception {
+        try (var compacted = new StoredCluster(Files.createDirectory(root.resolve("compacted")))) {
+            var behind = compacted.segments(compacted.start(40), 4);
+            GoldenBackup.publish(
+                    compacted.store,
+                    GoldenBackup.unpack("3.6.16-compacted", root),
+                    NOON,
+                    compacted.key);
+
+            assertThat(compacted.verify().problems())
+                    .singleElement()
+                    .satisfies(problem -> {
+                        assertThat(problem.problem())
+                                .startsWith("the snapshots before revision 81 are missing");
+                        assertThat(problem.affected())
+                                .singleElement()
+                                .satisfies(lost -> {
+                                    assertThat(lost.first()).isEqualTo(41);
+                                    assertThat(lost.last()).isEqualTo(behind.getLast().last());
+                                });
+                    });
+
+            compacted.log.recordRemoved(
+                    new Gap(StoredCluster.LINEAGE, 1, 80, Gap.RETENTION, NOON), compacted.key);
+            assertThat(compacted.verify().problems()).isEmpty();
+        }
+    }
+
+    @Test
+    void aSnapshotThatIsStillBeingTakenIsNotMissed() throws Exception {
+        long kept = segments.getLast().last();
+        long start = kept + 50;
+        stored.segments(stored.start(start), 1);
+        var due =
+                new PendingBaseSnapshot.Due(StoredCluster.LINEAGE, kept, start, "it was compacted");
+
+        var findings =
+                stored.verify(
+                        new Known(
+                                HighWatermark.NONE,
+                                Optional.empty(),
+                                Optional.empty(),
+                                _ -> ChainKey.NONE,
+                                Optional.of(due)));
+
+        assertThat(findings.problems()).isEmpty();
+        assertThat(findings.awaited())
+                .singleElement()
+                .returns(kept + 1, RecoveryWindow.Hole::first)
+                .returns(start + 10, RecoveryWindow.Hole::last);
+        stored.expectNamed("missing, and nobody recorded why");
+    }
+
+    @Test
+    void aGapFurtherOnDoesNotExplainWhyABeginningIsMissing() throws Exception {
+        long last = segments.getLast().last();
+        stored.log.record(
+                new Gap(StoredCluster.LINEAGE, last + 1, last + 9, "the store was away", NOON),
+                stored.key);
+        Files.delete(stored.file(segments.get(0)));
+
+        stored.expectNamed("missing");
+    }
+
+    @Test
+    void aStoreThatWasSetBackIsNoticed() throws Exception {
+        var highest =
+                new HighWatermark(
+                        Optional.of(newest.id()),
+                        Optional.of(
+                                new HighWatermark.Archived(
+                                        StoredCluster.LINEAGE, segments.getLast().last())));
+        assertThat(stored.verify(highest, Optional.empty(), 100).ok()).isTrue();
+        Files.delete(stored.file(newest, "manifest.json"));
+        Files.delete(stored.file(newest, "data.zst"));
+        Files.delete(stored.file(segments.get(3)));
+
+        var findings = stored.verify(highest, Optional.empty(), 100);
+
+        assertThat(findings.problems())
+                .anySatisfy(
+                        problem -> assertThat(problem.object()).isEqualTo(newest.id().toString()))
+                .anySatisfy(problem -> {
+                    assertThat(problem.object()).startsWith("log/");
+                    assertThat(problem.problem()).contains("set back");
+                    assertThat(problem.affected().getFirst().first())
+                            .isEqualTo(segments.get(3).first());
+                });
+        assertThat(findings.good()).contains(good.id());
+    }
+
+    /// Nobody but the recovery recipients can open one, and they may need it long after.
+    @Test
+    void anEscrowThatThisManagerHasNotStoredIsNamed() throws Exception {
+        var home = StateDirectory.open(root.resolve("home")).newCluster("prod");
+        var known = Known.of(home, new HighWatermark(Optional.of(newest.id()), Optional.empty()));
+        assertThat(stored.backups.keepEscrow(home, AgeTestKeys.RECIPIENTS)).isEmpty();
+        assertThat(stored.verify(known).ok()).isTrue();
+
+        replace(root.resolve("store/prod/escrow.age"), new byte[] {1});
+
+        assertThat(stored.verify(known).problems())
+                .extracting(RepositoryProblem::object)
+                .containsExactly("prod/escrow.age");
+    }
+
+    @Test
+    void aPlantedGapExplainsNothing() throws Exception {
+        Files.delete(stored.file(segments.get(1)));
+        stored.log.record(
+                new Gap(
+                        StoredCluster.LINEAGE,
+                        segments.get(1).first(),
+                        segments.get(1).last(),
+                        Gap.RETENTION,
+                        NOON),
+                STRANGER);
+
+        var findings = stored.expectNamed("not signed by the cluster's key");
+
+        assertThat(findings.problems())
+                .anySatisfy(problem -> assertThat(problem.problem()).contains("missing"));
+    }
+
+    @Test
+    void hugeAndHostileDocumentsAreNamedAndHideNothing() throws Exception {
+        var deep = "[".repeat(200_000).getBytes(StandardCharsets.UTF_8);
+        replace(stored.file(newest, "manifest.json"), deep);
+        stored.expectNamed("manifest.json");
+        replace(stored.file(newest, "manifest.json"), new byte[3 << 20]);
+        stored.expectNamed("manifest.json");
+
+        assertThat(stored.chosen()).contains(good.id());
+    }
+
+    @Test
+    void anIdentityThatDoesNotFitIsToldFromDamage() throws Exception {
+        var sealing = new SegmentEncryption(ChainKey.random(), AgeTestKeys.RECIPIENTS);
+        try (var sealed =
+                new StoredCluster(Files.createDirectory(root.resolve("sealed")), sealing)) {
+            var manifest = sealed.snapshot(NOON);
+            sealed.segments(sealed.start(manifest.revision()), 2);
+            assertThat(sealed.verify().ok()).isTrue();
+
+            assertThatThrownBy(() ->
+                            sealed.backups
+                                    .openedBy(AgeTestKeys.wrong(root))
+                                    .fetch(
+                                            manifest,
+                                            root.resolve("out.db"),
+                                            TransferListener.none()))
+                    .isInstanceOfSatisfying(
+                            OperatorException.class,
+                            refused -> assertThat(refused.failure()).isEqualTo(Failure.WRONG_KEY));
+        }
+    }
+}

@@ -1,0 +1,278 @@
+package dev.quorate.backup.format;
+
+import static dev.quorate.backup.log.segment.StoredCluster.copy;
+import static dev.quorate.backup.log.segment.StoredCluster.replace;
+import static dev.quorate.backup.repository.GoldenBackup.NOON;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.backup.catalog.Lineages;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.VerificationRecord;
+import dev.quorate.backup.log.segment.StoredCluster;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.GoldenBackup;
+import dev.quorate.backup.repository.OneObjectOtherwise;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.certs.SigningKey;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// What somebody can do who has a writer's credentials for the store and not the cluster's key, to
+/// the records beside its backups: the cards of cluster and lineage, holds and proofs.
+class PlantedRecordsTest {
+    private static final SigningKey STRANGER = SigningKey.create();
+
+    @TempDir private Path root;
+    private StoredCluster stored;
+    private Manifest good;
+    private Manifest newest;
+
+    @BeforeEach
+    void store() throws Exception {
+        stored = new StoredCluster(root);
+        good = stored.snapshot(NOON);
+        newest = stored.snapshot(NOON.plusSeconds(3600));
+        stored.segments(stored.start(good.revision()), 4);
+        assertThat(stored.verify().ok()).isTrue();
+    }
+
+    @AfterEach
+    void close() {
+        stored.close();
+    }
+
+    @Test
+    void aCardThatIsNotOursStopsNothingInAFolderThatIs() throws Exception {
+        var file = root.resolve("store/prod/cluster.json");
+        var ours = GoldenBackup.card("uid-1");
+        assertThat(stored.backups.claim(ours, stored.key)).isEmpty();
+        assertThat(stored.verify().ok()).isTrue();
+
+        for (var planted :
+                List.of(
+                        SignedJson.write(GoldenBackup.card("uid-2").fields(), STRANGER),
+                        SignedJson.write(ours.fields(), STRANGER),
+                        CanonicalJson.bytes(GoldenBackup.card("uid-2").fields()),
+                        new byte[3 << 20],
+                        new byte[0])) {
+            replace(file, planted);
+
+            stored.expectNamed("prod/cluster.json");
+            assertThat(stored.backups.refuseOthers("uid-1", stored.key.verifyingKey())).isPresent();
+            assertThat(stored.backups.claim(ours, stored.key)).isPresent();
+            assertThat(stored.backups.card().orElseThrow().signing().by(stored.key.verifyingKey()))
+                    .isTrue();
+            assertThat(stored.verify().ok()).isTrue();
+        }
+    }
+
+    @Test
+    void aCardThatIsNotOursKeepsUsOutOfAFolderWithoutBackupsOfOurs() throws Exception {
+        stored.backups.claim(GoldenBackup.card("uid-1"), stored.key);
+
+        assertThatThrownBy(() -> stored.backups.claim(GoldenBackup.card("uid-2"), STRANGER))
+                .isInstanceOfSatisfying(
+                        OperatorException.class,
+                        refused -> {
+                            assertThat(refused.code())
+                                    .isEqualTo(ErrorCode.STORE_OF_ANOTHER_CLUSTER);
+                            assertThat(refused.remedy())
+                                    .contains("quorate cluster apply -c prod -f COPY");
+                        });
+        assertThat(stored.backups.namedSigner()).contains(stored.key.verifyingKey());
+        replace(root.resolve("store/prod/cluster.json"), new byte[0]);
+        assertThat(stored.backups.namedSigner()).isEmpty();
+        assertThatThrownBy(() -> stored.backups.claim(GoldenBackup.card("uid-2"), STRANGER))
+                .isInstanceOfSatisfying(
+                        OperatorException.class,
+                        refused ->
+                                assertThat(refused.code())
+                                        .isEqualTo(ErrorCode.STORE_DOCUMENT_DAMAGED));
+    }
+
+    /// Whoever took the folder would replace what the other keeps there only once.
+    @Test
+    void aFolderThatLostItsCardIsStillThatOfItsBackups() throws Exception {
+        assertThatThrownBy(() -> stored.backups.claim(GoldenBackup.card("uid-2"), STRANGER))
+                .isInstanceOfSatisfying(
+                        OperatorException.class,
+                        refused ->
+                                assertThat(refused.code())
+                                        .isEqualTo(ErrorCode.STORE_OF_ANOTHER_CLUSTER));
+        assertThat(stored.backups.card()).isEmpty();
+
+        assertThat(stored.backups.claim(GoldenBackup.card("uid-1"), stored.key)).isEmpty();
+        assertThat(stored.backups.card()).isPresent();
+    }
+
+    @Test
+    void aHoldOfAStrangerHoldsNothing() throws Exception {
+        stored.backups.hold(good, "wanted", stored.key);
+        assertThat(stored.verify().ok()).isTrue();
+        expectHeld(stored.store, true);
+
+        stored.backups.hold(good, "planted", STRANGER);
+
+        stored.expectNamed("hold.json: it is signed by another key");
+        expectHeld(stored.store, false);
+        assertThat(stored.backups.release(good)).isTrue();
+        assertThat(stored.verify().ok()).isTrue();
+    }
+
+    @Test
+    void aHoldThatMayBeOursAndDamagedStillHolds() throws Exception {
+        stored.backups.hold(good, "wanted", stored.key);
+        var file = stored.file(good, "hold.json");
+        var bytes = Files.readAllBytes(file);
+        var changed = CanonicalJson.read(bytes);
+        changed.put("reason", "changed");
+        var unsigned = CanonicalJson.read(bytes);
+        unsigned.remove("signature");
+        stored.backups.hold(newest, "wanted", stored.key);
+        var others = Files.readAllBytes(stored.file(newest, "hold.json"));
+
+        for (var damaged :
+                List.of(
+                        new byte[0],
+                        Arrays.copyOf(bytes, bytes.length - 1),
+                        CanonicalJson.bytes(changed),
+                        CanonicalJson.bytes(unsigned),
+                        others)) {
+            replace(file, damaged);
+
+            stored.expectNamed("hold.json");
+            expectHeld(stored.store, true);
+        }
+        replace(file, bytes);
+        expectHeld(OneObjectOtherwise.lost(stored.store, "hold.json", 0), true);
+    }
+
+    /// By the listing, and by the last look before a removal.
+    private void expectHeld(BackupStore store, boolean held) throws IOException {
+        var backups = BackupRepository.open(store, GoldenBackup.CLUSTER);
+        assertThat(backups.catalogue().backups())
+                .filteredOn(backup -> backup.manifest().equals(good))
+                .extracting(Backup::held)
+                .containsExactly(held);
+        assertThat(backups.held(good, stored.key.verifyingKey())).isEqualTo(held);
+    }
+
+    @Test
+    void aPlantedCardOfALineageLeadsNowhere() throws Exception {
+        var planted = Lineages.successor(StoredCluster.LINEAGE);
+        stored.backups.openLineage(
+                new LineageManifest(
+                        planted,
+                        "token",
+                        planted.clusterId(),
+                        Optional.of(new LineageOrigin("prod", StoredCluster.LINEAGE, 5)),
+                        NOON),
+                STRANGER);
+
+        stored.expectNamed("%s.json: it is signed by another key".formatted(planted));
+        assertThat(
+                        stored.backups
+                                .lineages(stored.key.verifyingKey())
+                                .current(StoredCluster.LINEAGE))
+                .isEqualTo(StoredCluster.LINEAGE);
+    }
+
+    @Test
+    void aPlantedProofHidesNoDamageAndProvesNothing() throws Exception {
+        stored.backups.record(proof(VerificationLevel.DAMAGED, 10), stored.key);
+        stored.backups.record(proof(VerificationLevel.STRUCTURE, 20), STRANGER);
+        stored.backups.record(proof(VerificationLevel.RESTORED, 30), STRANGER);
+
+        assertThat(level(newest)).isEqualTo(VerificationLevel.DAMAGED);
+        assertThat(stored.chosen()).contains(good.id());
+    }
+
+    @Test
+    void aPlantedProofIsNamedThoughANewerOneOfOursHidesIt() throws Exception {
+        stored.backups.record(proof(VerificationLevel.STRUCTURE, -3600), STRANGER);
+
+        stored.expectNamed(".json: it is signed by another key");
+
+        assertThat(stored.verify(stored.find(newest)).problems())
+                .singleElement()
+                .satisfies(problem -> assertThat(problem.object()).contains("/proofs/"));
+        assertThat(stored.verify(stored.find(good)).ok()).isTrue();
+        assertThat(stored.chosen()).contains(newest.id());
+    }
+
+    @Test
+    void aPlantedDrillIsNamed() throws Exception {
+        var file =
+                root.resolve("store/prod/proofs")
+                        .resolve(StoredCluster.LINEAGE.text())
+                        .resolve("drills/20260102T130000.000Z.json");
+
+        replace(file, SignedJson.write(Map.of("format", 1), STRANGER));
+        stored.expectNamed("drills/20260102T130000.000Z.json: it is signed by another key");
+
+        replace(file, new byte[] {1});
+        stored.expectNamed("drills/20260102T130000.000Z.json: it cannot be read");
+
+        replace(file, SignedJson.write(Map.of("format", 2), stored.key));
+        assertThat(stored.verify().problems()).as("one of a newer Quorate").isEmpty();
+    }
+
+    @Test
+    void aProofOfAnotherBackupOrUnderAnotherNameProvesNothing() throws Exception {
+        stored.backups.record(proof(VerificationLevel.HASHKV, 10), stored.key);
+        assertThat(level(newest)).isEqualTo(VerificationLevel.HASHKV);
+        var own =
+                root.resolve("store/prod/proofs")
+                        .resolve(StoredCluster.LINEAGE.text())
+                        .resolve(newest.id().folder());
+        Path proof;
+        try (var files = Files.list(own)) {
+            proof =
+                    files.filter(file -> file.getFileName().toString().startsWith("true-"))
+                            .findFirst()
+                            .orElseThrow();
+        }
+        copy(proof, own.resolveSibling(good.id().folder()).resolve(proof.getFileName()));
+        copy(proof, own.resolve("drilled-20260102T130000.000Z.json"));
+
+        assertThat(level(good)).isEqualTo(VerificationLevel.STRUCTURE);
+        assertThat(level(newest)).isEqualTo(VerificationLevel.HASHKV);
+        assertThat(stored.verify().problems())
+                .hasSize(2)
+                .allSatisfy(problem -> assertThat(problem.problem()).contains("another's place"));
+    }
+
+    private VerificationRecord proof(VerificationLevel level, long seconds) {
+        return new VerificationRecord(
+                newest.id(),
+                newest.lineage(),
+                newest.stored(),
+                level,
+                Optional.empty(),
+                "test",
+                Instant.now().plusSeconds(seconds).truncatedTo(ChronoUnit.MILLIS));
+    }
+
+    private VerificationLevel level(Manifest of) throws IOException {
+        return stored.find(of).level();
+    }
+}

@@ -1,0 +1,205 @@
+package dev.quorate.backup.inspect;
+
+import static dev.quorate.backup.inspect.Kept.LINEAGE;
+import static dev.quorate.backup.inspect.Kept.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.LineageOrigin;
+import dev.quorate.backup.inspect.Kept.Op;
+import dev.quorate.backup.inspect.Timeline.Made;
+import dev.quorate.backup.log.segment.LogPosition;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+
+/// Which revisions are known from where.
+class TimelineTest {
+    @TempDir private Path root;
+    private Kept kept;
+
+    @BeforeEach
+    void open() throws Exception {
+        kept = new Kept(root);
+    }
+
+    private void log(LineageId lineage, long first, long last) throws Exception {
+        kept.segment(
+                LogPosition.start(lineage, first - 1),
+                Collections.nCopies((int) (last - first + 1), List.of(Op.put("k", "v"))));
+    }
+
+    private static List<String> lines(Timeline timeline) {
+        return timeline.chapters().stream()
+                .flatMap(chapter -> chapter.stretches().stream())
+                .map(stretch ->
+                        "%s %d..%d"
+                                .formatted(
+                                        stretch.getClass().getSimpleName(),
+                                        stretch.first(),
+                                        stretch.last()))
+                .toList();
+    }
+
+    @Test
+    void snapshotsFillTheHolesOfTheLogAsFarAsTheirHistoryGoes() throws Exception {
+        log(LINEAGE, 31, 40);
+        log(LINEAGE, 61, 70);
+
+        assertThat(
+                        lines(
+                                kept.timeline(
+                                        List.of(),
+                                        snapshot(LINEAGE, 30, 10),
+                                        snapshot(LINEAGE, 55, 50),
+                                        snapshot(LINEAGE, 80, 60))))
+                .containsExactly(
+                        "Missing 2..10",
+                        "Stored 11..30",
+                        "Logged 31..40",
+                        "Missing 41..50",
+                        "Stored 51..55",
+                        "Missing 56..60",
+                        "Logged 61..70",
+                        "Stored 71..80");
+    }
+
+    @Test
+    void whatComesAfterMissingChangesMayBeAsOldAsThey() throws Exception {
+        var stretches =
+                kept.timeline(List.of(), snapshot(LINEAGE, 30, 10))
+                        .chapters()
+                        .getFirst()
+                        .stretches();
+
+        assertThat(stretches).extracting(RevisionRange::first).containsExactly(2L, 11L);
+        assertThat(stretches).extracting(RevisionRange::notBefore).containsOnly(Instant.EPOCH);
+    }
+
+    @Test
+    void oneSnapshotThatWasNeverCompactedTellsAll() throws Exception {
+        assertThat(lines(kept.timeline(List.of(), snapshot(LINEAGE, 30, -1))))
+                .containsExactly("Stored 2..30");
+    }
+
+    /// Else a search of today would find what was deleted a year ago.
+    @Test
+    void otherSnapshotsTellWhenItsChangesWereMade() throws Exception {
+        var chapter =
+                kept.timeline(List.of(), snapshot(LINEAGE, 30, -1), snapshot(LINEAGE, 80, -1))
+                        .chapters()
+                        .getFirst();
+        var all = chapter.stretches().getFirst();
+
+        assertThat(chapter.made(20, all)).isEqualTo(new Made(Instant.EPOCH, Kept.at(30)));
+        assertThat(chapter.made(31, all)).isEqualTo(new Made(Kept.at(30), Kept.at(80)));
+    }
+
+    /// A search that left them out would miss what it was made for.
+    @Test
+    void aSnapshotOfAWrongClockHidesNoChanges() throws Exception {
+        var chapter =
+                kept.timeline(
+                                List.of(),
+                                snapshot(LINEAGE, 30, -1),
+                                snapshot(LINEAGE, 50, -1, Kept.at(9)),
+                                snapshot(LINEAGE, 80, -1))
+                        .chapters()
+                        .getFirst();
+
+        assertThat(chapter.made(40, chapter.stretches().getFirst()))
+                .isEqualTo(new Made(Instant.EPOCH, Kept.at(80)));
+    }
+
+    @Test
+    void whatOnlyASnapshotOfAWrongClockHasMayHaveBeenMadeUntilNow() throws Exception {
+        var stretches =
+                kept.timeline(
+                                List.of(),
+                                snapshot(LINEAGE, 30, -1),
+                                snapshot(LINEAGE, 80, 30, Kept.at(9)))
+                        .chapters()
+                        .getFirst()
+                        .stretches();
+
+        assertThat(stretches.getLast().notBefore()).isEqualTo(Instant.EPOCH);
+        assertThat(stretches.getLast().notAfter()).isEqualTo(Kept.NOW);
+    }
+
+    @Test
+    void oneSnapshotFromTheFutureMakesNoOtherDoubtful() throws Exception {
+        var chapter =
+                kept.timeline(
+                                List.of(),
+                                snapshot(LINEAGE, 10, -1, Kept.NOW.plusSeconds(9)),
+                                snapshot(LINEAGE, 30, -1),
+                                snapshot(LINEAGE, 80, -1))
+                        .chapters()
+                        .getFirst();
+
+        assertThat(chapter.made(31, chapter.stretches().getFirst()))
+                .isEqualTo(new Made(Kept.at(30), Kept.at(80)));
+    }
+
+    @Test
+    void whatTheNewestSegmentHadIsMissingWhereItIsDamaged() throws Exception {
+        log(LINEAGE, 2, 20);
+        log(LINEAGE, 21, 40);
+        kept.damageNewest();
+
+        assertThat(lines(kept.timeline(List.of())))
+                .containsExactly("Logged 2..20", "Missing 21..40");
+    }
+
+    @Test
+    void overlappingLogsAreReadOnce() throws Exception {
+        log(LINEAGE, 2, 20);
+        log(LINEAGE, 10, 40);
+
+        assertThat(lines(kept.timeline(List.of())))
+                .containsExactly("Logged 2..20", "Logged 21..40");
+    }
+
+    @Test
+    void aLineageThatGoesOnFromAnotherBeginsWhereItIsFirstKnown() throws Exception {
+        var restored = new LineageId("00000000000000bb-test2");
+        log(restored, 1_000_000_021, 1_000_000_030);
+        log(LINEAGE, 2, 20);
+        var card =
+                new LineageManifest(
+                        restored,
+                        "token",
+                        restored.clusterId(),
+                        Optional.of(new LineageOrigin("dev", LINEAGE, 15)),
+                        Kept.NOON);
+
+        var timeline =
+                kept.timeline(List.of(card), snapshot(restored, 1_000_000_020, 1_000_000_019));
+
+        assertThat(lines(timeline))
+                .containsExactly(
+                        "Logged 2..20",
+                        "Stored 1000000020..1000000020",
+                        "Logged 1000000021..1000000030");
+        assertThat(timeline.chapters().getLast().origin().orElseThrow().revision()).isEqualTo(15);
+
+        kept.log.record(
+                new Gap(restored, 1_000_000_005, 1_000_000_019, "nobody archived", Kept.NOON),
+                Kept.KEY);
+        assertThat(lines(kept.timeline(List.of(card))))
+                .containsExactly(
+                        "Logged 2..20",
+                        "Missing 1000000005..1000000020",
+                        "Logged 1000000021..1000000030");
+    }
+}

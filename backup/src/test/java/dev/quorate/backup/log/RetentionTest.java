@@ -1,0 +1,394 @@
+package dev.quorate.backup.log;
+
+import static dev.quorate.backup.log.segment.Segments.NOON;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.log.segment.LocalSegment;
+import dev.quorate.backup.log.segment.StoredCluster;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.CrashingStore;
+import dev.quorate.backup.repository.GoldenBackup;
+import dev.quorate.backup.repository.OneObjectOtherwise;
+import dev.quorate.backup.retention.Pruner;
+import dev.quorate.backup.retention.RetentionPolicy;
+import dev.quorate.backup.verify.HighWatermark;
+import dev.quorate.manager.state.LockManager;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/// What retention removes from a store with an archive, and what it never does. Segments say that
+/// revision r was received r seconds after noon; snapshots are all of the same revision.
+class RetentionTest {
+    @TempDir private Path root;
+    private StoredCluster stored;
+    private Manifest base;
+    private List<LocalSegment> before;
+    private List<LocalSegment> after;
+
+    @BeforeEach
+    void store() throws Exception {
+        stored = new StoredCluster(root);
+        base = stored.snapshot(NOON.plusSeconds(1000));
+        // Five segments up to the snapshot's revision, and four behind it.
+        before = stored.segments(stored.start(base.revision() - 50), 5);
+        after = stored.segments(before.getLast().end(), 4);
+    }
+
+    @AfterEach
+    void close() {
+        stored.close();
+    }
+
+    private Pruner retention(Duration window, Instant now) {
+        return retention(stored.backups, stored.log, window, now);
+    }
+
+    private Pruner retention(
+            BackupRepository backups, ChangeLog log, Duration window, Instant now) {
+        return new Pruner(
+                backups,
+                log,
+                stored.key,
+                new RetentionPolicy(1, window, 3, 2),
+                InstantSource.fixed(now));
+    }
+
+    @Test
+    void segmentsFromBeforeTheWindowGoAndTheirRevisionsHaveAName() throws Exception {
+        var newest = stored.snapshot(NOON.plusSeconds(5000));
+        var retention = retention(Duration.ofSeconds(1000), NOON.plusSeconds(6000));
+        var window = stored.window();
+
+        var plan = retention.plan();
+        var done = retention.carryOut(plan, () -> {});
+
+        assertThat(plan.log().lineages().getFirst().reason()).contains(base.id().toString());
+        assertThat(done.segments()).isEqualTo(5);
+        assertThat(stored.log.catalogue().segments())
+                .extracting(LogCatalog.Entry::name)
+                .containsExactlyElementsOf(after.stream().map(LocalSegment::name).toList());
+        assertThat(stored.window().ranges().getLast().last())
+                .isEqualTo(window.ranges().getLast().last());
+        assertThat(stored.verify().problems()).isEmpty();
+        assertThat(stored.find(newest).level()).isEqualTo(VerificationLevel.STRUCTURE);
+        assertThat(retention.plan().nothingToDo()).isTrue();
+    }
+
+    @Test
+    void theArchiveOfAClusterThatNobodyWritesToMayGoWhole() throws Exception {
+        try (var idle = new StoredCluster(Files.createDirectory(root.resolve("idle")))) {
+            var first = idle.snapshot(NOON.plusSeconds(1000));
+            long last = idle.segments(idle.start(first.revision() - 50), 5).getLast().last();
+            idle.snapshot(NOON.plusSeconds(5000));
+            var retention =
+                    new Pruner(
+                            idle.backups,
+                            idle.log,
+                            idle.key,
+                            new RetentionPolicy(1, Duration.ofSeconds(1000), 3, 2),
+                            InstantSource.fixed(NOON.plusSeconds(6000)));
+
+            assertThat(retention.carryOut(retention.plan(), () -> {}).segments()).isEqualTo(5);
+
+            // What this manager remembers of the archive is no sign that the store was set back.
+            var highest =
+                    new HighWatermark(
+                            Optional.empty(),
+                            Optional.of(new HighWatermark.Archived(StoredCluster.LINEAGE, last)));
+            assertThat(idle.verify(highest, Optional.empty(), 100).problems()).isEmpty();
+        }
+    }
+
+    @Test
+    void whatIsWithinTheWindowStays() throws Exception {
+        stored.snapshot(NOON.plusSeconds(5000));
+
+        var plan = retention(Duration.ofDays(1), NOON.plusSeconds(6000)).plan();
+
+        assertThat(plan.nothingToDo()).isTrue();
+        assertThat(plan.log().lineages().getFirst().kept()).isEqualTo(9);
+    }
+
+    /// Whoever was asked may have answered the next morning.
+    @Test
+    void nothingGoesThatWasNotShown() throws Exception {
+        stored.snapshot(NOON.plusSeconds(5000));
+        var shown = retention(Duration.ofDays(1), NOON.plusSeconds(6000)).plan();
+        var later = retention(Duration.ofSeconds(1000), NOON.plusSeconds(6000));
+
+        assertThatThrownBy(() -> later.carryOutShown(shown, () -> {}))
+                .isInstanceOfSatisfying(
+                        OperatorException.class,
+                        refused -> assertThat(refused.code()).isEqualTo(ErrorCode.CONFLICT));
+        assertThat(stored.log.catalogue().segments()).hasSize(9);
+        assertThat(later.carryOutShown(later.plan(), () -> {}).segments()).isEqualTo(5);
+    }
+
+    /// What was compacted between two snapshots is in the first one only.
+    @Test
+    void aShorterWindowTellsWhatTheLongerOneLoses() throws Exception {
+        try (var compacted = new StoredCluster(Files.createDirectory(root.resolve("compacted")))) {
+            compacted.snapshot(NOON);
+            GoldenBackup.publish(
+                    compacted.store,
+                    GoldenBackup.unpack("3.6.16-compacted", root),
+                    NOON.plusSeconds(3600),
+                    compacted.key);
+            var now = NOON.plusSeconds(7200);
+            var shorter = new RetentionPolicy(1, Duration.ZERO);
+            var plan =
+                    new Pruner(
+                                    compacted.backups,
+                                    compacted.log,
+                                    compacted.key,
+                                    shorter,
+                                    InstantSource.fixed(now))
+                            .plan();
+
+            assertThat(plan.backups().removed()).hasSize(1);
+            assertThat(plan.lostOf(shorter, now)).isEmpty();
+            assertThat(plan.lostOf(new RetentionPolicy(1, Duration.ofDays(14)), now))
+                    .singleElement()
+                    .satisfies(lost -> {
+                        assertThat(lost.first()).isEqualTo(1);
+                        assertThat(lost.last()).isEqualTo(91);
+                    });
+        }
+    }
+
+    @Test
+    void aClockThatRunsAheadMakesNothingOld() throws Exception {
+        stored.snapshot(NOON.plusSeconds(1100));
+
+        var plan = retention(Duration.ofHours(1), NOON.plus(Duration.ofDays(400))).plan();
+
+        assertThat(plan.nothingToDo()).isTrue();
+    }
+
+    @Test
+    void aRunThatEndedAnywhereIsFinishedByTheNext() throws Exception {
+        stored.snapshot(NOON.plusSeconds(5000));
+        var last = stored.window().ranges().getLast().last();
+        var now = NOON.plusSeconds(6000);
+        int calls = 0;
+        for (boolean finished = false; !finished; calls += 3) {
+            assertThat(calls).isLessThan(400);
+            var crashing = new CrashingStore(stored.store, calls);
+            var backups = BackupRepository.open(crashing, GoldenBackup.CLUSTER);
+            var log = ChangeLog.open(crashing, GoldenBackup.CLUSTER, stored.key.verifyingKey());
+            try {
+                var later = now.plusSeconds(calls);
+                var retention = retention(backups, log, Duration.ofSeconds(1000), later);
+                retention.carryOut(retention.plan(), () -> {});
+                finished = true;
+            } catch (CrashingStore.Crash _) {
+                assertThat(stored.window().ranges().getLast().last()).isEqualTo(last);
+                assertThat(stored.verify().problems()).isEmpty();
+            }
+        }
+        assertThat(stored.log.catalogue().segments()).hasSize(4);
+        assertThat(stored.verify().problems()).isEmpty();
+    }
+
+    @Test
+    void nothingGoesWhenThatWhichShouldStayIsGone() throws Exception {
+        var newest = stored.snapshot(NOON.plusSeconds(5000));
+        var retention = retention(Duration.ofSeconds(1000), NOON.plusSeconds(6000));
+        var plan = retention.plan();
+        Files.delete(stored.file(newest, "data.zst"));
+
+        assertThatThrownBy(() -> retention.carryOut(plan, () -> {}))
+                .isInstanceOfSatisfying(
+                        OperatorException.class,
+                        refused ->
+                                assertThat(refused.code())
+                                        .isEqualTo(ErrorCode.RETAINED_BACKUP_MISSING));
+        assertThat(stored.log.catalogue().segments()).hasSize(9);
+        assertThat(stored.log.catalogue().gaps()).as("that nobody would miss").isEmpty();
+    }
+
+    @Test
+    void whoIsOvertakenRemovesNoMoreOfWhatWasCutOff() throws Exception {
+        for (int second = 1; second <= 2; second++) {
+            var cutOff = stored.snapshot(NOON.plusSeconds(second));
+            Files.delete(stored.file(cutOff, "manifest.json"));
+        }
+        var retention = retention(Duration.ofDays(1), Instant.now().plus(Duration.ofDays(2)));
+        var plan = retention.plan();
+        var passes = new AtomicInteger();
+
+        assertThatThrownBy(() ->
+                        retention.carryOut(
+                                plan,
+                                () -> {
+                                    if (passes.incrementAndGet() > 1) {
+                                        throw LockManager.overtaken();
+                                    }
+                                }))
+                .isInstanceOf(OperatorException.class);
+
+        assertThat(stored.catalogue().orphans()).hasSize(1);
+    }
+
+    /// Its manifest alone brings nothing back, nor does it say up to when the cluster was backed
+    /// up.
+    @Test
+    void aBackupWhoseDataIsGoneMakesNothingUnnecessary() throws Exception {
+        var newest = stored.snapshot(NOON.plusSeconds(5000));
+        var retention = retention(Duration.ofSeconds(1000), NOON.plusSeconds(6000));
+        assertThat(retention.plan().nothingToDo()).isFalse();
+        Files.delete(stored.file(newest, "data.zst"));
+
+        assertThat(retention.plan().nothingToDo()).isTrue();
+        assertThat(stored.find(newest).level()).isEqualTo(VerificationLevel.DAMAGED);
+        assertThat(stored.catalogue().latest(stored.key.verifyingKey()))
+                .map(Backup::manifest)
+                .contains(base);
+    }
+
+    /// Its bytes were moved to where they are not read at once, or a part of the store was away.
+    @Test
+    void aBackupThatCannotBeReadForAWhileOutlastsIt() throws Exception {
+        stored.snapshot(NOON.plusSeconds(5000));
+        var away = OneObjectOtherwise.lost(stored.store, base.id().folder() + "/data.zst", 0);
+        stored.verify(away, HighWatermark.NONE, Optional.empty(), 100);
+        assertThat(stored.find(base).level()).isEqualTo(VerificationLevel.DAMAGED);
+
+        var plan = retention(Duration.ofSeconds(1000), NOON.plusSeconds(6000)).plan();
+
+        assertThat(plan.nothingToDo()).isTrue();
+        assertThat(stored.verify().problems()).isEmpty();
+        assertThat(stored.find(base).level()).isEqualTo(VerificationLevel.STRUCTURE);
+    }
+
+    @Test
+    void aListingThatIsLateRemovesNoMoreThanItKnows() throws Exception {
+        stored.snapshot(NOON.plusSeconds(5000));
+        var retention = retention(Duration.ofSeconds(1000), NOON.plusSeconds(6000));
+        var late = retention.plan();
+        retention.carryOut(late, () -> {});
+
+        // Listed still, and gone already.
+        var again = retention.carryOut(late, () -> {});
+
+        assertThat(again.segments()).isZero();
+        assertThat(again.backups()).isEmpty();
+        assertThat(stored.verify().problems()).isEmpty();
+    }
+
+    @Test
+    void aHeldBackupStaysEvenIfItWasHeldAfterThePlan() throws Exception {
+        for (int hour = 1; hour <= 4; hour++) {
+            stored.snapshot(NOON.plus(Duration.ofHours(hour)));
+        }
+        var retention = retention(Duration.ofMinutes(1), NOON.plus(Duration.ofHours(5)));
+        var plan = retention.plan();
+        assertThat(plan.backups().removed()).isNotEmpty();
+        var unlucky = plan.backup(plan.backups().removed().getFirst()).manifest();
+        stored.backups.hold(unlucky, "wanted", stored.key);
+
+        var done = retention.carryOut(plan, () -> {});
+
+        assertThat(done.backups()).doesNotContain(unlucky);
+        assertThat(stored.find(unlucky).held()).isTrue();
+        assertThat(stored.backups.release(unlucky)).isTrue();
+        assertThat(stored.backups.release(unlucky)).isFalse();
+    }
+
+    /// A rule may be mistyped, and nobody is asked.
+    @Test
+    void byTheClockMoreThanHalfGoesLittleByLittleWithTheChangesBehindIt() throws Exception {
+        for (int day = 1; day <= 9; day++) {
+            stored.snapshot(NOON.minus(Duration.ofDays(day)));
+        }
+        var newest = stored.snapshot(NOON.plusSeconds(5000));
+        var retention =
+                new Pruner(
+                        stored.backups,
+                        stored.log,
+                        stored.key,
+                        new RetentionPolicy(1, Duration.ZERO),
+                        InstantSource.fixed(NOON.plusSeconds(6000)));
+
+        var first = retention.run(() -> {});
+
+        assertThat(first.backups())
+                .extracting(Manifest::takenAt)
+                .containsExactly(
+                        NOON.minus(Duration.ofDays(9)),
+                        NOON.minus(Duration.ofDays(8)),
+                        NOON.minus(Duration.ofDays(7)));
+        assertThat(first.waiting()).isEqualTo(7);
+        assertThat(stored.log.catalogue().segments()).hasSize(9);
+        assertThat(stored.verify().problems()).isEmpty();
+
+        assertThat(retention.run(() -> {}).waiting()).isEqualTo(4);
+        assertThat(retention.run(() -> {}).waiting()).isEqualTo(1);
+        assertThat(retention.run(() -> {}).waiting()).isZero();
+        assertThat(stored.catalogue().backups())
+                .extracting(Backup::manifest)
+                .containsExactly(newest);
+        assertThat(stored.log.catalogue().segments()).hasSize(4);
+    }
+
+    @Test
+    void namesOfWhatWasRemovedDoNotPileUp() throws Exception {
+        for (int time = 0; time < 5; time++) {
+            stored.log.recordRemoved(
+                    new Gap(StoredCluster.LINEAGE, 1, 10 + time, Gap.RETENTION, NOON), stored.key);
+        }
+        var other = new Gap(StoredCluster.LINEAGE, 3, 5, "the store was away", NOON);
+        stored.log.record(other, stored.key);
+        stored.log.recordRemoved(
+                new Gap(StoredCluster.LINEAGE, 1, 20, Gap.RETENTION, NOON), stored.key);
+
+        assertThat(stored.log.catalogue().gaps()).hasSize(2).contains(other);
+    }
+
+    @Test
+    void whatWentWrongLongAgoIsNoAlarmForEver() throws Exception {
+        var away = new Gap(StoredCluster.LINEAGE, 85, 89, "the store was away", NOON);
+        stored.log.record(away, stored.key);
+        var truncated = stored.file(before.get(2));
+        var bytes = Files.readAllBytes(truncated);
+        Files.delete(truncated);
+        Files.write(truncated, Arrays.copyOf(bytes, bytes.length / 2));
+        stored.snapshot(NOON.plusSeconds(5000));
+        assertThat(stored.log.catalogue().missed()).containsExactly(away);
+        assertThat(stored.log.catalogue().alarming()).hasSize(1);
+        assertThat(stored.verify().ok()).isFalse();
+
+        var retention = retention(Duration.ofSeconds(1000), NOON.plusSeconds(6000));
+        retention.carryOut(retention.plan(), () -> {});
+
+        var log = stored.log.catalogue();
+        assertThat(log.gaps()).contains(away);
+        assertThat(log.missed()).isEmpty();
+        assertThat(log.unusable()).hasSize(1);
+        assertThat(log.alarming()).isEmpty();
+        assertThat(stored.verify().problems()).isEmpty();
+        var hole = List.of(away.reason(), Gap.RETENTION);
+        assertThat(new RecoveryWindow.Hole(away.lineage(), 85, 89, hole).intended()).isTrue();
+    }
+}

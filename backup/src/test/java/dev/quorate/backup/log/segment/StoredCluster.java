@@ -1,0 +1,210 @@
+package dev.quorate.backup.log.segment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.format.BackupId;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.GoldenBackup;
+import dev.quorate.backup.repository.SnapshotUploader;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.backup.verify.HighWatermark;
+import dev.quorate.backup.verify.RepositoryCheck;
+import dev.quorate.backup.verify.RepositoryCheck.Known;
+import dev.quorate.backup.verify.VerificationReport;
+import dev.quorate.backup.verify.VerifyOptions;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.spec.value.StoreAddress;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+
+/// A directory store with snapshots of a cluster and the segments behind them, for tests that take
+/// something away from it, change it, or add to it.
+public final class StoredCluster implements AutoCloseable {
+    public static final LineageId LINEAGE = GoldenBackup.LINEAGE;
+
+    final Path root;
+    public final SigningKey key = SigningKey.create();
+    public final BackupStore store;
+    public final BackupRepository backups;
+    public final ChangeLog log;
+    final SegmentEncryption sealing;
+    private final AgeRecipients recipients;
+    private int unpacked;
+
+    public StoredCluster(Path root) throws IOException {
+        this(root, SegmentEncryption.NONE);
+    }
+
+    public StoredCluster(Path root, SegmentEncryption sealing) throws IOException {
+        this.root = root;
+        this.sealing = sealing;
+        this.recipients = sealing.recipients();
+        this.store =
+                Stores.openOrCreate(
+                        new StoreAddress.Directory(root.resolve("store")), StoreSettings.DEFAULT);
+        this.backups = BackupRepository.open(store, GoldenBackup.CLUSTER);
+        this.log = ChangeLog.open(store, GoldenBackup.CLUSTER, key.verifyingKey());
+    }
+
+    /// A snapshot of revision 142, taken at a time of its own.
+    public Manifest snapshot(Instant takenAt) throws Exception {
+        return snapshot(takenAt, key);
+    }
+
+    public Manifest snapshot(Instant takenAt, SigningKey signer) throws Exception {
+        var directory = Files.createDirectories(root.resolve("unpacked" + unpacked++));
+        var file = GoldenBackup.unpack("3.6.16-history", directory);
+        return backups.publish(
+                file, GoldenBackup.draft(file, takenAt, recipients), signer, GoldenBackup.around());
+    }
+
+    /// Segments of ten revisions each behind a position.
+    public List<LocalSegment> segments(LogPosition start, int count) throws Exception {
+        return segments(start, count, key);
+    }
+
+    public List<LocalSegment> segments(LogPosition start, int count, SigningKey signer)
+            throws Exception {
+        var local = Files.createDirectories(root.resolve("local"));
+        var all = new ArrayList<LocalSegment>();
+        var at = start;
+        for (int i = 0; i < count; i++) {
+            var sealed = Segments.seal(local, at, 10, signer, sealing);
+            log.publish(sealed);
+            all.add(sealed);
+            at = sealed.end();
+        }
+        return all;
+    }
+
+    public LogPosition start(long revision) {
+        return LogPosition.start(LINEAGE, revision, sealing.key());
+    }
+
+    public Path file(Manifest manifest, String name) {
+        return root.resolve("store").resolve(backups.location(manifest)).resolve(name);
+    }
+
+    public Path file(LocalSegment segment) {
+        return root.resolve("store/prod/log")
+                .resolve(LINEAGE.text())
+                .resolve(segment.name().toString());
+    }
+
+    public static void replace(Path file, byte[] content) throws IOException {
+        Files.deleteIfExists(file);
+        Files.createDirectories(Objects.requireNonNull(file.getParent()));
+        Files.write(file, content);
+    }
+
+    public static void copy(Path from, Path to) throws IOException {
+        replace(to, Files.readAllBytes(from));
+    }
+
+    public VerificationReport verify() throws Exception {
+        return verify(HighWatermark.NONE, Optional.empty(), 100);
+    }
+
+    public VerificationReport verify(HighWatermark highest, Optional<Path> turn, int percent)
+            throws Exception {
+        return verify(store, highest, turn, percent);
+    }
+
+    /// The same, as another shows it.
+    public VerificationReport verify(
+            BackupStore shown, HighWatermark highest, Optional<Path> turn, int percent)
+            throws Exception {
+        return verify(shown, highest, turn, percent, () -> {});
+    }
+
+    /// The same by one who may be overtaken.
+    public VerificationReport verify(
+            BackupStore shown,
+            HighWatermark highest,
+            Optional<Path> turn,
+            int percent,
+            SnapshotUploader.Gate before)
+            throws Exception {
+        return review(shown, new Known(highest, turn), before)
+                .run(
+                        percent,
+                        sealing.any() ? VerificationLevel.CHECKSUM : VerificationLevel.STRUCTURE);
+    }
+
+    /// All of it, by a manager that has more to compare it with.
+    public VerificationReport verify(Known known) throws Exception {
+        return review(store, known, () -> {})
+                .run(100, sealing.any() ? VerificationLevel.CHECKSUM : VerificationLevel.STRUCTURE);
+    }
+
+    /// A look at one that the catalogue has.
+    public VerificationReport verify(Backup backup) throws Exception {
+        return review(store, Known.NOTHING, () -> {}).one(backup, VerificationLevel.STRUCTURE);
+    }
+
+    /// That an object is named, and that something good is offered.
+    public VerificationReport expectNamed(String part) throws Exception {
+        var findings = verify();
+        assertThat(findings.ok()).isFalse();
+        assertThat(findings.problems())
+                .anySatisfy(problem ->
+                        assertThat(problem.object() + ": " + problem.problem()).contains(part));
+        assertThat(findings.good()).isPresent();
+        return findings;
+    }
+
+    private RepositoryCheck review(BackupStore shown, Known known, SnapshotUploader.Gate before)
+            throws IOException {
+        return new RepositoryCheck(
+                BackupRepository.open(shown, GoldenBackup.CLUSTER),
+                ChangeLog.open(shown, GoldenBackup.CLUSTER, key.verifyingKey()),
+                key.verifyingKey(),
+                new VerifyOptions(Optional.of(key), "test", InstantSource.system(), before),
+                known,
+                ScratchDirectory.at(Files.createDirectories(root.resolve("scratch"))),
+                TransferListener.none());
+    }
+
+    public Catalog catalogue() throws IOException {
+        return backups.catalogue();
+    }
+
+    /// What is restored unless somebody names another.
+    public Optional<BackupId> chosen() throws IOException {
+        return catalogue().latest(key.verifyingKey()).map(Backup::id);
+    }
+
+    /// What the catalogue has of one.
+    public Backup find(Manifest manifest) throws IOException {
+        return catalogue().find(manifest.id().toString(), Optional.of(key.verifyingKey()));
+    }
+
+    public RecoveryWindow window() throws IOException {
+        return RecoveryWindow.of(catalogue(), log.catalogue(), key.verifyingKey());
+    }
+
+    @Override
+    public void close() {
+        store.close();
+    }
+}

@@ -1,0 +1,458 @@
+package dev.quorate.backup.repository;
+
+import static dev.quorate.backup.repository.GoldenBackup.CLUSTER;
+import static dev.quorate.backup.repository.GoldenBackup.LINEAGE;
+import static dev.quorate.backup.repository.GoldenBackup.NOON;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Damage;
+import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.VerificationRecord;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.LineageOrigin;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.repository.SnapshotUploader.Draft;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.backup.store.PutCondition;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.spec.value.StoreAddress;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+class BackupRepositoryTest {
+    @TempDir private Path directory;
+
+    private final SigningKey key = SigningKey.create();
+    private BackupStore store;
+    private BackupRepository backups;
+
+    @BeforeEach
+    void open() throws IOException {
+        Files.createDirectory(directory.resolve("store"));
+        store = Stores.open(new StoreAddress.Directory(directory.resolve("store")));
+        backups = BackupRepository.open(store, CLUSTER);
+    }
+
+    @AfterEach
+    void close() {
+        store.close();
+    }
+
+    private Manifest publish(Instant takenAt) throws Exception {
+        var file = directory.resolve("3.6.16-history.db");
+        Files.deleteIfExists(file);
+        return GoldenBackup.publish(
+                store, GoldenBackup.unpack("3.6.16-history", directory), takenAt, key);
+    }
+
+    private Path objectFile(Manifest manifest, String name) {
+        return directory.resolve("store").resolve(backups.location(manifest)).resolve(name);
+    }
+
+    private static void flipBit(Path file, int at) throws IOException {
+        var bytes = Files.readAllBytes(file);
+        bytes[at] ^= 1;
+        Files.delete(file);
+        Files.write(file, bytes);
+    }
+
+    @Test
+    void whatWasPublishedIsListedAsItWasPublished() throws Exception {
+        var manifest = publish(NOON);
+
+        var listed = backups.catalogue().backups();
+
+        assertThat(listed).hasSize(1);
+        assertThat(listed.getFirst().manifest()).isEqualTo(manifest);
+        assertThat(listed.getFirst().choosable(key.verifyingKey())).isTrue();
+        assertThat(listed.getFirst().level()).isEqualTo(VerificationLevel.STRUCTURE);
+    }
+
+    @Test
+    void aDiskThatGivesBackOtherBytesThanItTookMakesNoBackup() throws Exception {
+        var file = GoldenBackup.unpack("3.6.16-history", directory);
+        var draft = GoldenBackup.draft(file, NOON);
+        flipBit(file, 5000);
+
+        assertThatThrownBy(() -> backups.publish(file, draft, key, GoldenBackup.around()))
+                .hasMessageContaining("does not give back");
+        assertThat(backups.catalogue().backups()).isEmpty();
+    }
+
+    @Test
+    void whatTurnsOutUnsoundWhileItIsPackedIsNowhereInTheStore() throws Exception {
+        var file = GoldenBackup.unpack("3.6.16-history", directory);
+        var sound = GoldenBackup.draft(file, NOON);
+        var unsound =
+                new OperatorException(
+                        Failure.MISMATCH,
+                        dev.quorate.ErrorCode.SNAPSHOT_CORRUPT,
+                        "torn",
+                        "as it was",
+                        "look");
+        var draft =
+                new Draft(
+                        sound.clusterUid(),
+                        sound.lineage(),
+                        sound.clusterId(),
+                        sound.etcdVersion(),
+                        sound.source(),
+                        sound.revision(),
+                        sound.toolVersion(),
+                        sound.takenAt(),
+                        sound.recipients(),
+                        () -> {
+                            throw unsound;
+                        });
+
+        assertThatThrownBy(() -> backups.publish(file, draft, key, GoldenBackup.around()))
+                .isSameAs(unsound);
+        try (var objects = store.list("")) {
+            assertThat(objects).isEmpty();
+        }
+    }
+
+    @Test
+    void whatIsFetchedIsWhatWasStored() throws Exception {
+        var manifest = publish(NOON);
+        var target = directory.resolve("out.db");
+
+        backups.fetch(manifest, target, TransferListener.none());
+
+        assertThat(target).hasSameBinaryContentAs(directory.resolve("3.6.16-history.db"));
+        assertThat(directory).isDirectoryNotContaining("glob:**.partial");
+    }
+
+    @Test
+    void whatIsFetchedReplacesNothingThatAppearedMeanwhile() throws Exception {
+        var manifest = publish(NOON);
+        var target = directory.resolve("out.db");
+        var other = Files.writeString(directory.resolve("out.db.partial"), "not ours");
+        var meanwhile =
+                new TransferListener() {
+                    @Override
+                    public void begun(String what, long bytes) {
+                        if (bytes == 0) {
+                            write(target, "a person's");
+                        }
+                    }
+
+                    @Override
+                    public void moved(long bytes) {}
+                };
+
+        assertThatThrownBy(() -> backups.fetch(manifest, target, meanwhile))
+                .isInstanceOf(FileAlreadyExistsException.class);
+
+        assertThat(target).hasContent("a person's");
+        assertThat(other).hasContent("not ours");
+    }
+
+    private static void write(Path file, String content) {
+        try {
+            Files.writeString(file, content);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Test
+    void anyFlippedBitOfTheDataIsNamedAndNothingIsHandedOut() throws Exception {
+        var manifest = publish(NOON);
+        var data = objectFile(manifest, "data.zst");
+        var target = directory.resolve("out.db");
+        int size = (int) Files.size(data);
+
+        for (int at = 0; at < size; at += Math.max(1, size / 40)) {
+            flipBit(data, at);
+            assertThatThrownBy(() -> backups.fetch(manifest, target, TransferListener.none()))
+                    .as("bit of byte %d", at)
+                    .isInstanceOfSatisfying(
+                            OperatorException.class,
+                            refused -> {
+                                assertThat(refused.failure()).isEqualTo(Failure.MISMATCH);
+                                assertThat(refused).hasMessageContaining("data.zst");
+                            });
+            assertThat(target).doesNotExist();
+            flipBit(data, at);
+        }
+
+        backups.fetch(manifest, target, TransferListener.none());
+        assertThat(target).exists();
+    }
+
+    @Test
+    void dataThatIsGoneOrCutIsDamage() throws Exception {
+        var manifest = publish(NOON);
+        var data = objectFile(manifest, "data.zst");
+        var bytes = Files.readAllBytes(data);
+        Files.delete(data);
+
+        assertThat(inspect(manifest, VerificationLevel.CHECKSUM))
+                .get()
+                .extracting(Damage::problem)
+                .asString()
+                .isEqualTo("the object is gone");
+
+        Files.write(data, Arrays.copyOf(bytes, bytes.length - 1));
+        assertThat(inspect(manifest, VerificationLevel.CHECKSUM))
+                .get()
+                .extracting(Damage::problem)
+                .asString()
+                .startsWith("it is truncated: ")
+                .contains("of the %d bytes".formatted(bytes.length));
+    }
+
+    private Optional<Damage> inspect(Manifest manifest, VerificationLevel level) throws Exception {
+        return backups.inspect(
+                manifest,
+                level,
+                ScratchDirectory.at(directory.resolve("scratch")),
+                TransferListener.none());
+    }
+
+    @Test
+    void anotherSnapshotUnderAManifestIsFoundEvenWhenItIsSound() throws Exception {
+        var manifest = publish(NOON);
+        var other =
+                GoldenBackup.publish(
+                        store,
+                        GoldenBackup.unpack("3.7.3-history", directory),
+                        NOON.plusSeconds(1),
+                        key);
+        var data = objectFile(manifest, "data.zst");
+        Files.delete(data);
+        Files.copy(objectFile(other, "data.zst"), data);
+
+        assertThat(inspect(manifest, VerificationLevel.STRUCTURE)).isPresent();
+        assertThat(inspect(other, VerificationLevel.STRUCTURE)).isEmpty();
+    }
+
+    @Test
+    void aCrashAtAnyCallLeavesNoBackupOrAWholeOne() throws Exception {
+        var file = GoldenBackup.unpack("3.6.16-compacted", directory);
+        int completed = 0;
+        for (int calls = 0; completed == 0; calls++) {
+            assertThat(calls).isLessThan(20);
+            var crashing = new CrashingStore(store, calls);
+            var before = backups.catalogue().backups().size();
+            try {
+                GoldenBackup.publish(crashing, file, NOON.plusSeconds(calls), key);
+                completed++;
+            } catch (CrashingStore.Crash _) {
+                var after = backups.catalogue().backups();
+                assertThat(after.size()).isBetween(before, before + 1);
+                for (var backup : after) {
+                    assertThat(inspect(backup.manifest(), VerificationLevel.STRUCTURE)).isEmpty();
+                }
+            }
+        }
+
+        assertThat(backups.catalogue().backups()).isNotEmpty();
+        assertThat(backups.catalogue().orphans()).isNotEmpty();
+    }
+
+    @Test
+    void orphansGoOnlyWhenTheyAreOldAndStillHaveNoManifest() throws Exception {
+        var kept = publish(NOON);
+        var orphaned = publish(NOON.plusSeconds(1));
+        Files.delete(objectFile(orphaned, "manifest.json"));
+        var orphans = backups.catalogue().orphans();
+        var stale =
+                List.of(
+                        orphans.getFirst(),
+                        new Catalog.Orphan(
+                                new ObjectKey(backups.location(kept) + "data.zst"),
+                                1,
+                                Instant.EPOCH));
+
+        backups.deleteOrphans(orphans, Instant.EPOCH);
+        assertThat(objectFile(orphaned, "data.zst")).exists();
+
+        backups.deleteOrphans(stale, Instant.now().plusSeconds(60));
+        assertThat(objectFile(orphaned, "data.zst")).doesNotExist();
+        assertThat(objectFile(kept, "data.zst")).exists();
+    }
+
+    @Test
+    void aFolderOfAnotherClusterIsRefused() throws Exception {
+        backups.claim(GoldenBackup.card("uid-1"), key);
+
+        assertThatThrownBy(() -> backups.claim(GoldenBackup.card("uid-2"), SigningKey.create()))
+                .isInstanceOfSatisfying(
+                        OperatorException.class,
+                        refused -> assertThat(refused.failure()).isEqualTo(Failure.REFUSED));
+        assertThat(backups.card().orElseThrow().card()).isEqualTo(GoldenBackup.card("uid-1"));
+        backups.claim(GoldenBackup.card("uid-1"), key);
+    }
+
+    @Test
+    void aLineageKeepsTheParentThatItWasOpenedWith() throws Exception {
+        var origin = new LineageOrigin("old", new LineageId("00000000000000aa-ff"), 4711);
+        var card =
+                new LineageManifest(
+                        LINEAGE, "prod-0011", "cdf818194e3a8c32", Optional.of(origin), NOON);
+        backups.openLineage(card, key);
+        backups.openLineage(
+                new LineageManifest(
+                        LINEAGE, "prod-0011", "cdf818194e3a8c32", Optional.empty(), NOON),
+                key);
+
+        assertThat(backups.lineages(key.verifyingKey()).card(LINEAGE)).contains(card);
+        assertThat(backups.lineages(SigningKey.create().verifyingKey()).card(LINEAGE)).isEmpty();
+        assertThat(LineageOrigin.parse(origin.toString())).contains(origin);
+        assertThat(LineageOrigin.parse("20260102T120000.000Z-4")).isEmpty();
+    }
+
+    @Test
+    void aLaterLookThatFoundDamageCountsWhenItsSignerIsTheBackups() throws Exception {
+        var manifest = publish(NOON);
+        var proof =
+                new VerificationRecord(
+                        manifest.id(),
+                        LINEAGE,
+                        manifest.stored(),
+                        VerificationLevel.DAMAGED,
+                        Optional.of("gone"),
+                        "0.1.0",
+                        NOON.plusSeconds(100));
+
+        backups.record(proof, SigningKey.create());
+        assertThat(backups.catalogue().backups().getFirst().level())
+                .isEqualTo(VerificationLevel.STRUCTURE);
+
+        backups.record(
+                new VerificationRecord(
+                        manifest.id(),
+                        LINEAGE,
+                        manifest.stored(),
+                        VerificationLevel.DAMAGED,
+                        Optional.of("gone"),
+                        "0.1.0",
+                        NOON.plusSeconds(200)),
+                key);
+        assertThat(backups.catalogue().backups().getFirst().level())
+                .isEqualTo(VerificationLevel.DAMAGED);
+        assertThat(backups.catalogue().latest(key.verifyingKey())).isEmpty();
+    }
+
+    @Test
+    void aLookAtTheBytesAloneHidesNoneThatProvedMore() throws Exception {
+        var manifest = publish(NOON);
+        for (var level : List.of(VerificationLevel.STRUCTURE, VerificationLevel.CHECKSUM)) {
+            backups.record(
+                    new VerificationRecord(
+                            manifest.id(),
+                            LINEAGE,
+                            manifest.stored(),
+                            level,
+                            Optional.empty(),
+                            "0.1.0",
+                            NOON.plusSeconds(level == VerificationLevel.STRUCTURE ? 100 : 200)),
+                    key);
+        }
+
+        var backup = backups.catalogue().backups().getFirst();
+
+        assertThat(backup.provenAt(VerificationLevel.STRUCTURE)).isEqualTo(NOON.plusSeconds(100));
+        assertThat(backup.lookedAt()).isEqualTo(NOON.plusSeconds(200));
+    }
+
+    @Test
+    void aRemovalKeepsWhatStaysAndTakesManifestDataAndProofs() throws Exception {
+        var old = publish(NOON);
+        var newest = publish(NOON.plusSeconds(1));
+
+        var removed =
+                new BackupDeleter(backups, key.verifyingKey(), Map.of(LINEAGE, newest), () -> {})
+                        .remove(List.of(old));
+
+        assertThat(removed).containsExactly(old);
+        assertThat(objectFile(old, "data.zst")).doesNotExist();
+        assertThat(backups.catalogue().backups())
+                .extracting(Backup::manifest)
+                .containsExactly(newest);
+        assertThat(
+                        new BackupDeleter(
+                                        backups,
+                                        key.verifyingKey(),
+                                        Map.of(LINEAGE, newest),
+                                        () -> {})
+                                .remove(List.of(old)))
+                .isEmpty();
+    }
+
+    @Test
+    void aRemovalStopsWhenWhatShouldStayIsNotThere() throws Exception {
+        var old = publish(NOON);
+        var newest = publish(NOON.plusSeconds(1));
+        Files.delete(objectFile(newest, "data.zst"));
+
+        assertThatThrownBy(() ->
+                        new BackupDeleter(
+                                        backups,
+                                        key.verifyingKey(),
+                                        Map.of(LINEAGE, newest),
+                                        () -> {})
+                                .remove(List.of(old)))
+                .isInstanceOfSatisfying(
+                        OperatorException.class,
+                        refused ->
+                                assertThat(refused.code())
+                                        .isEqualTo(ErrorCode.RETAINED_BACKUP_MISSING));
+        assertThat(backups.catalogue().backups())
+                .extracting(Backup::manifest)
+                .containsExactly(old, newest);
+    }
+
+    @Test
+    void nothingIsOverwritten() throws Exception {
+        var manifest = publish(NOON);
+        store.put(
+                new ObjectKey(CLUSTER + "/snapshots/strange.txt"),
+                ObjectSource.of(new byte[] {1}),
+                PutCondition.ALWAYS);
+
+        var file = GoldenBackup.unpack("3.6.16-compacted", directory);
+        var draft = GoldenBackup.draft(file, NOON);
+        var data =
+                new ObjectKey(
+                        "%s/snapshots/%s/%s/data.zst"
+                                .formatted(CLUSTER, LINEAGE, draft.id().folder()));
+        store.put(data, ObjectSource.of(new byte[] {1}), PutCondition.ALWAYS);
+
+        assertThatThrownBy(() -> backups.publish(file, draft, key, GoldenBackup.around()))
+                .isInstanceOfSatisfying(
+                        OperatorException.class,
+                        refused -> assertThat(refused.code()).isEqualTo(ErrorCode.OBJECT_EXISTS));
+        assertThat(backups.catalogue().backups())
+                .extracting(Backup::manifest)
+                .containsExactly(manifest);
+    }
+}

@@ -1,0 +1,79 @@
+package dev.quorate.backup.repository;
+
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.backup.store.PutCondition;
+import dev.quorate.backup.store.PutResult;
+import dev.quorate.backup.store.StoreAround;
+import dev.quorate.backup.store.StoredObject;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+
+/// A store whose user dies at one of its calls.
+public final class CrashingStore extends StoreAround {
+    private final AtomicInteger callsLeft;
+    private final Runnable death;
+
+    /// That call and all later ones throw.
+    public CrashingStore(BackupStore store, int callsBefore) {
+        this(
+                store,
+                callsBefore,
+                () -> {
+                    throw new Crash();
+                });
+    }
+
+    /// @param death what happens instead of that call
+    public CrashingStore(BackupStore store, int callsBefore, Runnable death) {
+        super(store);
+        this.callsLeft = new AtomicInteger(callsBefore);
+        this.death = death;
+    }
+
+    public static final class Crash extends RuntimeException {
+        private static final long serialVersionUID = 1;
+    }
+
+    private void call() {
+        if (callsLeft.getAndDecrement() <= 0) {
+            death.run();
+        }
+    }
+
+    @Override
+    public PutResult put(ObjectKey key, ObjectSource source, PutCondition condition)
+            throws IOException, InterruptedException {
+        call();
+        return super.put(key, source, condition);
+    }
+
+    @Override
+    public InputStream open(ObjectKey key, long offset) throws IOException {
+        call();
+        return super.open(key, offset);
+    }
+
+    @Override
+    public Stream<StoredObject> list(String folder) throws IOException {
+        call();
+        return super.list(folder);
+    }
+
+    @Override
+    public Optional<StoredObject> find(ObjectKey key) throws IOException {
+        call();
+        return super.find(key);
+    }
+
+    @Override
+    public void delete(ObjectKey key) throws IOException {
+        call();
+        super.delete(key);
+    }
+}

@@ -1,0 +1,88 @@
+package dev.quorate.backup.repository;
+
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.StoreAround;
+
+import java.io.IOException;
+import java.io.InputStream;
+
+/// A store that gives one object otherwise than it has it, from one byte on.
+public final class OneObjectOtherwise extends StoreAround {
+    private final String object;
+    private final long atByte;
+    private final Rest rest;
+
+    /// @param object the end of its key
+    /// @param rest what is given instead of the bytes from there on
+    private OneObjectOtherwise(BackupStore store, String object, long atByte, Rest rest) {
+        super(store);
+        this.object = object;
+        this.atByte = atByte;
+        this.rest = rest;
+    }
+
+    interface Rest {
+        /// @return how many bytes were read
+        int read(byte[] buffer, int offset, int length) throws IOException;
+    }
+
+    /// As a kernel answers when a disk has lost a place.
+    public static OneObjectOtherwise lost(BackupStore store, String object, long atByte) {
+        return new OneObjectOtherwise(
+                store,
+                object,
+                atByte,
+                (_, _, _) -> {
+                    throw new IOException("Input/output error");
+                });
+    }
+
+    /// Zeros without end.
+    public static OneObjectOtherwise endless(BackupStore store, String object, long atByte) {
+        return new OneObjectOtherwise(store, object, atByte, (_, _, length) -> length);
+    }
+
+    @Override
+    public InputStream open(ObjectKey key, long offset) throws IOException {
+        var in = super.open(key, offset);
+        return key.text().endsWith(object) ? new Given(in, Math.max(0, atByte - offset), rest) : in;
+    }
+
+    @Override
+    public String toString() {
+        return "%s from byte %d on".formatted(object, atByte);
+    }
+
+    private static final class Given extends InputStream {
+        private final InputStream in;
+        private final Rest rest;
+        private long left;
+
+        Given(InputStream in, long left, Rest rest) {
+            this.in = in;
+            this.left = left;
+            this.rest = rest;
+        }
+
+        @Override
+        public int read() {
+            throw new UnsupportedOperationException("nobody reads byte by byte");
+        }
+
+        @Override
+        public int read(byte[] buffer, int offset, int length) throws IOException {
+            if (left == 0) {
+                return rest.read(buffer, offset, length);
+            }
+            int read = in.read(buffer, offset, (int) Math.min(length, left));
+            left -= read;
+            return read;
+        }
+
+        @Override
+        public void close() throws IOException {
+            in.close();
+        }
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.backup.retain;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,328 @@
+package dev.quorate.backup.retention;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import dev.quorate.backup.format.BackupId;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.retention.RetentionCandidate.Standing;
+import dev.quorate.backup.retention.RetentionPlan.Verdict;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+class RetentionPolicyTest {
+    private static final Instant NOW = Instant.parse("2026-03-01T00:00:00Z");
+    private static final LineageId FIRST = new LineageId("00000000000000aa-11");
+    private static final LineageId SECOND = new LineageId("00000000000000bb-22");
+    private static final RetentionPolicy POLICY = new RetentionPolicy(2, Duration.ofDays(7));
+
+    private static RetentionCandidate daysOld(int days, Standing standing) {
+        return new RetentionCandidate(
+                new BackupId(NOW.minus(Duration.ofDays(days)), 1000 - days),
+                FIRST,
+                standing,
+                false);
+    }
+
+    private static List<String> reasons(List<RetentionCandidate> candidates) {
+        return POLICY.plan(candidates, NOW).verdicts().stream()
+                .map(verdict -> (verdict.kept() ? "keep: " : "remove: ") + verdict.reason())
+                .toList();
+    }
+
+    @Test
+    void keepsTheWindowAndTheNewestAndSaysWhy() {
+        var all =
+                IntStream.of(30, 20, 3, 2, 1)
+                        .mapToObj(days -> daysOld(days, Standing.VERIFIED))
+                        .toList();
+
+        assertThat(reasons(all))
+                .containsExactly(
+                        "remove: not one of the newest 2, older than 7d",
+                        "keep: the last 7d begin with it",
+                        "keep: younger than 7d",
+                        "keep: one of the newest 2 verified",
+                        "keep: newest verified of its lineage");
+    }
+
+    @Test
+    void countsOnlyVerifiedOnes() {
+        var all =
+                List.of(
+                        daysOld(40, Standing.VERIFIED),
+                        daysOld(30, Standing.VERIFIED),
+                        daysOld(20, Standing.UNVERIFIED),
+                        daysOld(10, Standing.UNVERIFIED));
+
+        assertThat(reasons(all))
+                .containsExactly(
+                        "keep: one of the newest 2 verified",
+                        "keep: newest verified of its lineage",
+                        "keep: no newer one of this lineage is verified",
+                        "keep: no newer one of this lineage is verified");
+    }
+
+    /// Perhaps it could only not be read for a while.
+    @Test
+    void aDamagedOneStaysWhereItWouldIfItWereWholeAndDisplacesNone() {
+        var policy = new RetentionPolicy(1, Duration.ofDays(7), 4, 0);
+        var all =
+                List.of(
+                        daysOld(40, Standing.UNVERIFIED),
+                        daysOld(30, Standing.VERIFIED),
+                        daysOld(20, Standing.UNVERIFIED),
+                        daysOld(10, Standing.UNVERIFIED),
+                        daysOld(1, Standing.VERIFIED));
+
+        assertThat(policy.plan(all, NOW).verdicts())
+                .extracting(Verdict::kept, Verdict::reason)
+                .containsExactly(
+                        tuple(false, "damaged, older than 7d"),
+                        tuple(true, "the last 7d begin with it"),
+                        tuple(true, "damaged, otherwise newest of its day, of the last 4 days"),
+                        tuple(true, "damaged, otherwise the last 7d begin with it"),
+                        tuple(true, "newest verified of its lineage"));
+    }
+
+    @Test
+    void keepsTheNewestOfEachWeek() {
+        var policy = new RetentionPolicy(1, Duration.ofDays(1), 0, 4);
+        var all =
+                IntStream.rangeClosed(1, 60)
+                        .mapToObj(days -> daysOld(days, Standing.VERIFIED))
+                        .toList();
+
+        assertThat(policy.plan(all, NOW).kept())
+                .filteredOn(verdict -> verdict.reason().contains("of the last 4 weeks"))
+                .extracting(Verdict::backup)
+                .as("of three Sundays; the newest of this week stays anyway")
+                .containsExactly(
+                        daysOld(21, Standing.VERIFIED),
+                        daysOld(14, Standing.VERIFIED),
+                        daysOld(7, Standing.VERIFIED));
+    }
+
+    @Test
+    void removesNothingWhileTheNewestIsSuspect() {
+        var all =
+                List.of(
+                        daysOld(50, Standing.VERIFIED),
+                        daysOld(40, Standing.VERIFIED),
+                        daysOld(30, Standing.VERIFIED),
+                        daysOld(1, Standing.SUSPECT));
+
+        assertThat(POLICY.plan(all, NOW).removed()).isEmpty();
+    }
+
+    /// Its clock was right again when the next was taken, or it is still wrong.
+    @ParameterizedTest
+    @ValueSource(ints = {1, 24})
+    void aBackupByAClockThatRunsAheadMakesNothingOld(int hours) {
+        var policy = new RetentionPolicy(1, Duration.ofDays(14));
+        var all = new ArrayList<RetentionCandidate>();
+        for (int age = 13 * 24; age >= 0; age -= hours) {
+            all.add(taken(NOW.minus(Duration.ofHours(age)), 1000 - age));
+        }
+        var first = all.getFirst().id().takenAt();
+
+        for (int jumped : List.of(20, 5)) {
+            var ahead = NOW.plus(Duration.ofDays(jumped));
+            all.add(taken(ahead, 1000 + jumped));
+            assertThat(policy.plan(all, ahead).removed()).isEmpty();
+            assertThat(policy.windowStart(all, ahead)).isBeforeOrEqualTo(first);
+            all.removeLast();
+        }
+        // Real days do make them old.
+        for (int day = 1; day <= 14; day++) {
+            all.add(taken(NOW.plus(Duration.ofDays(day)), 1000 + day));
+        }
+        assertThat(policy.windowStart(all, NOW.plus(Duration.ofDays(14)))).isEqualTo(NOW);
+    }
+
+    /// A machine was off and booted with its clock a month behind; the archive began anew with the
+    /// first of these backups, and the changes after it are days old.
+    @Test
+    void aBackupByAClockThatRanBehindIsNoOlderThanWhatItFollows() {
+        var policy = new RetentionPolicy(1, Duration.ofDays(14));
+        var all = new ArrayList<RetentionCandidate>();
+        for (int day = 40; day >= 4; day--) {
+            all.add(taken(NOW.minus(Duration.ofDays(day)), 1000 - day * 10));
+        }
+        var behind = NOW.minus(Duration.ofDays(33));
+        for (int hour = 0; hour < 24; hour++) {
+            all.add(taken(behind.plus(Duration.ofHours(hour)), 965 + hour));
+        }
+        all.add(taken(NOW.minus(Duration.ofDays(1)), 995));
+
+        var removed = policy.plan(all, NOW).removed();
+
+        assertThat(removed).isNotEmpty();
+        assertThat(removed).allMatch(verdict -> verdict.backup().id().revision() < 1000 - 14 * 10);
+        assertThat(policy.windowBase(FIRST, all, NOW.minus(Duration.ofDays(14)), NOW))
+                .get()
+                .returns(860L, base -> base.id().revision());
+    }
+
+    private static RetentionCandidate taken(Instant at, long revision) {
+        return new RetentionCandidate(new BackupId(at, revision), FIRST, Standing.VERIFIED, false);
+    }
+
+    @Test
+    void aHeldOneStays() {
+        var held =
+                new RetentionCandidate(
+                        new BackupId(Instant.EPOCH, 5), FIRST, Standing.VERIFIED, true);
+        var all = new ArrayList<>(List.of(held));
+        IntStream.rangeClosed(1, 5).forEach(days -> all.add(daysOld(days + 10, Standing.VERIFIED)));
+
+        assertThat(POLICY.plan(all, NOW).kept()).extracting(Verdict::backup).contains(held);
+    }
+
+    @Test
+    void aLineageThatEndedKeepsItsLast() {
+        var old =
+                new RetentionCandidate(
+                        new BackupId(Instant.EPOCH, 5), SECOND, Standing.VERIFIED, false);
+        var all = new ArrayList<>(List.of(old));
+        IntStream.rangeClosed(1, 5).forEach(days -> all.add(daysOld(days, Standing.VERIFIED)));
+
+        assertThat(POLICY.plan(all, NOW).kept()).extracting(Verdict::backup).contains(old);
+    }
+
+    @Test
+    void tellsWhenMoreThanHalfWouldGo() {
+        var all =
+                IntStream.rangeClosed(1, 5)
+                        .mapToObj(tens -> daysOld(10 * tens, Standing.VERIFIED))
+                        .toList();
+
+        assertThat(POLICY.plan(all, NOW).removesMoreThanHalf()).isTrue();
+        assertThat(POLICY.plan(all.subList(0, 4), NOW).removesMoreThanHalf()).isFalse();
+    }
+
+    /// Snapshots are hourly, and pruned once a day.
+    @ParameterizedTest
+    @ValueSource(ints = {1, 18, 14 * 24})
+    void keepsUpWithTheClockWhateverTheWindow(int hours) {
+        var policy = new RetentionPolicy(1, Duration.ofHours(hours));
+        var all = new ArrayList<RetentionCandidate>();
+        for (int hour = 0; hour < 40 * 24; hour++) {
+            var now = NOW.plus(Duration.ofHours(hour));
+            all.add(taken(now, 1000 + hour));
+            if (hour % 24 == 0) {
+                var plan = policy.plan(all, now);
+                assertThat(plan.waitingFrom()).isEmpty();
+                all.removeAll(plan.removed().stream().map(Verdict::backup).toList());
+            }
+        }
+        assertThat(all).hasSizeLessThanOrEqualTo(hours + 24);
+    }
+
+    @Test
+    void whatPiledUpGoesLittleByLittleAndComesToAnEnd() {
+        var policy = new RetentionPolicy(1, Duration.ofDays(14));
+        var all = new ArrayList<RetentionCandidate>();
+        for (int hour = 60 * 24; hour >= 0; hour--) {
+            all.add(taken(NOW.minus(Duration.ofHours(hour)), 10_000 - hour));
+        }
+        int nights = 0;
+        for (var waits = true; waits; nights++) {
+            var whole = policy.plan(all, NOW);
+            var from = whole.waitingFrom();
+            var removed = from.map(whole::upTo).orElse(whole).removed();
+            waits = from.isPresent();
+            assertThat(removed).hasSizeBetween(1, all.size() / 2);
+            all.removeAll(removed.stream().map(Verdict::backup).toList());
+        }
+        assertThat(nights).isBetween(7, 14);
+        assertThat(policy.plan(all, NOW).removed()).isEmpty();
+    }
+
+    static LongStream seeds() {
+        return LongStream.range(0, 500);
+    }
+
+    /// Any backups, any clock.
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void neverGoesBelowWhatIsPromised(long seed) {
+        var random = new Random(seed);
+        var policy =
+                new RetentionPolicy(
+                        1 + random.nextInt(5), Duration.ofHours(random.nextInt(24 * 30)));
+        var all = anyBackups(random);
+        var now = NOW.plus(Duration.ofDays(random.nextInt(2000) - 1000));
+
+        var plan = policy.plan(all, now);
+
+        assertThat(plan.verdicts())
+                .extracting(Verdict::backup)
+                .containsExactlyInAnyOrderElementsOf(all);
+        assertThat(verified(plan.kept()))
+                .isGreaterThanOrEqualTo(Math.min(policy.keep(), verified(plan.verdicts())));
+        for (var lineage : List.of(FIRST, SECOND)) {
+            all.stream()
+                    .filter(one -> one.lineage().equals(lineage))
+                    .filter(one -> one.standing() == Standing.VERIFIED)
+                    .max(
+                            Comparator.comparingLong(
+                                            (RetentionCandidate one) -> one.id().revision())
+                                    .thenComparing(RetentionCandidate::id))
+                    .ifPresentOrElse(
+                            newest ->
+                                    assertThat(plan.kept())
+                                            .extracting(Verdict::backup)
+                                            .contains(newest),
+                            () ->
+                                    assertThat(plan.removed())
+                                            .noneMatch(verdict ->
+                                                    verdict.backup().lineage().equals(lineage)));
+        }
+        assertThat(plan.removed()).noneMatch(verdict -> verdict.backup().held());
+        assertThat(plan.removed())
+                .noneMatch(verdict ->
+                        verdict.backup().id().takenAt().isAfter(now.minus(policy.window())));
+        var remaining = plan.kept().stream().map(Verdict::backup).toList();
+        assertThat(policy.plan(remaining, now).removed()).isEmpty();
+    }
+
+    private static long verified(List<Verdict> verdicts) {
+        return verdicts.stream()
+                .filter(verdict -> verdict.backup().standing() == Standing.VERIFIED)
+                .count();
+    }
+
+    private static List<RetentionCandidate> anyBackups(Random random) {
+        var ids = new HashSet<BackupId>();
+        var all = new ArrayList<RetentionCandidate>();
+        for (int i = random.nextInt(30); i > 0; i--) {
+            var id =
+                    new BackupId(
+                            NOW.minus(Duration.ofHours(random.nextInt(24 * 60))),
+                            1 + random.nextInt(50));
+            if (ids.add(id)) {
+                all.add(
+                        new RetentionCandidate(
+                                id,
+                                random.nextBoolean() ? FIRST : SECOND,
+                                Standing.values()[random.nextInt(3)],
+                                random.nextInt(10) == 0));
+            }
+        }
+        return all;
+    }
+}

@@ -1,0 +1,91 @@
+package dev.quorate.backup.retention;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.backup.format.BackupId;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.log.LogCatalog.Entry;
+import dev.quorate.backup.log.segment.ChainHash;
+import dev.quorate.backup.log.segment.Segment;
+import dev.quorate.backup.log.segment.SegmentName;
+import dev.quorate.backup.retention.RetentionCandidate.Standing;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.etcd.WatchClient.AuthState;
+
+import org.junit.jupiter.api.Test;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// A snapshot and a segment a day, with a window of two weeks.
+class SegmentRetentionPlanTest {
+    private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
+    private static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
+    private static final SigningKey KEY = SigningKey.create();
+    private static final RetentionPolicy POLICY = new RetentionPolicy(1, Duration.ofDays(14));
+    private static final int DAYS = 30;
+
+    private final List<RetentionCandidate> backups = new ArrayList<>();
+    private final List<Entry> segments = new ArrayList<>();
+
+    /// @param age in days, by the clock of that day
+    private void day(int number, int age) {
+        var at = NOW.minus(Duration.ofDays(age));
+        backups.add(
+                new RetentionCandidate(
+                        new BackupId(at, 10L * number), LINEAGE, Standing.VERIFIED, false));
+        var hash = new ChainHash("0".repeat(64));
+        var segment =
+                new Segment(
+                        LINEAGE,
+                        10L * number - 9,
+                        10L * number,
+                        hash,
+                        hash,
+                        10,
+                        0,
+                        at,
+                        at,
+                        AuthState.UNKNOWN,
+                        List.of(),
+                        100,
+                        100,
+                        hash,
+                        Optional.empty(),
+                        KEY.verifyingKey());
+        var name = new SegmentName(segment.first(), segment.last(), "00000000", false);
+        segments.add(new Entry(new ObjectKey("dev/log/" + number), name, segment));
+    }
+
+    /// @param wrong the day whose clock was so many days off
+    private List<Long> removed(int wrong, int off) {
+        for (int number = 1; number <= DAYS; number++) {
+            day(number, DAYS - number - (number == wrong ? off : 0));
+        }
+        var log = new LogCatalog("dev", segments, List.of(), List.of());
+        var start = POLICY.windowStart(backups, NOW);
+        return SegmentRetentionPlan.of(POLICY, backups, log, start, NOW).removed().stream()
+                .map(entry -> entry.last() / 10)
+                .toList();
+    }
+
+    @Test
+    void whatIsOlderThanTheWindowGoes() {
+        assertThat(removed(0, 0)).hasSize(15).startsWith(1L, 2L).endsWith(15L);
+    }
+
+    @Test
+    void whatWasArchivedWhileAClockRanBehindStaysAsLongAsItsNeighbours() {
+        assertThat(removed(25, -12)).contains(14L).doesNotContain(25L);
+    }
+
+    @Test
+    void aClockThatRanAheadKeepsNothingElse() {
+        assertThat(removed(5, 900)).doesNotContain(5L).endsWith(15L);
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.backup.schedule;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.backup.snapshot;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,47 @@
+package dev.quorate.backup.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.manager.host.local.ProcessStart;
+
+import org.junit.jupiter.api.Test;
+
+import java.time.Instant;
+import java.util.Optional;
+
+class ArchiverHeartbeatTest {
+    private static final Instant NOON = Instant.parse("2026-01-02T12:00:00Z");
+
+    /// By a process with a pid that nobody has here.
+    private static ArchiverHeartbeat note(Optional<String> namespace) {
+        return new ArchiverHeartbeat(
+                1,
+                NOON,
+                Integer.MAX_VALUE,
+                namespace,
+                "following",
+                "",
+                41,
+                41,
+                41,
+                Optional.empty(),
+                0,
+                0,
+                Optional.empty(),
+                "");
+    }
+
+    @Test
+    void anArchiverInAnotherContainerRunsWhileItSaysSo() {
+        var outside = note(Optional.of("pid:[1]"));
+
+        assertThat(outside.running(NOON.plusSeconds(5))).isTrue();
+        assertThat(outside.running(NOON.plusSeconds(15))).isFalse();
+    }
+
+    @Test
+    void oneThatIsDeadHereRunsNoLonger() {
+        assertThat(note(Optional.of(ProcessStart.namespace())).running(NOON)).isFalse();
+        assertThat(note(Optional.empty()).running(NOON)).isFalse();
+    }
+}

@@ -1,0 +1,107 @@
+package dev.quorate.backup.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import dev.quorate.OperatorException;
+import dev.quorate.backup.capture.DataLossHeuristics.Figures;
+import dev.quorate.backup.capture.DataLossHeuristicsTest;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.file.FileClusterState;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/// The last backup, and the last one that a restore takes by itself.
+class LatestBackupTest {
+    private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
+
+    private static final StoreAddress STORE = new StoreAddress.Directory(Path.of("/store"));
+
+    @TempDir private Path directory;
+    private Path records;
+
+    @BeforeEach
+    void records() throws IOException {
+        records = Files.createDirectory(directory.resolve("records"));
+    }
+
+    private LatestBackup take(long revision, String... suspicions) throws IOException {
+        return take(STORE, revision, suspicions);
+    }
+
+    private LatestBackup take(StoreAddress store, long revision, String... suspicions)
+            throws IOException {
+        var home = new FileClusterState(directory);
+        var figures = new Figures(START.plusSeconds(revision), revision, 100);
+        LatestBackup.write(
+                home,
+                DataLossHeuristicsTest.manifest(figures, List.of(suspicions)),
+                Optional.empty(),
+                Duration.ofSeconds(1),
+                store,
+                home.name() + "/x");
+        return LatestBackup.read(home).orElseThrow();
+    }
+
+    @Test
+    void suspectOnesDoNotDisplaceTheLastGoodOne() throws Exception {
+        var good = take(10);
+        assertThat(good.choosable()).contains(good);
+
+        take(20, "keys are gone");
+        var suspect = take(30, "keys are gone");
+
+        assertThat(suspect.revision()).isEqualTo(30);
+        assertThat(suspect.choosable()).contains(good);
+
+        var next = take(40);
+        assertThat(next.choosable()).contains(next);
+    }
+
+    @Test
+    void whereAllAreSuspectNoneIsChosen() throws Exception {
+        assertThat(take(10, "a member has raised the alarm CORRUPT").choosable()).isEmpty();
+    }
+
+    /// Whoever takes one backup to another place still wants to know when the disk of the usual one
+    /// is not mounted, or when somebody has set that store back.
+    @Test
+    void eachStoreHasALastOneOfItsOwn() throws Exception {
+        var home = new FileClusterState(directory);
+        var other = new StoreAddress.Directory(directory.resolve("other"));
+        take(10);
+        take(20, "keys are gone");
+        take(other, 30);
+        take(other, 40);
+
+        assertThat(LatestBackup.in(home, STORE)).get().returns(20L, LatestBackup::revision);
+        assertThat(LatestBackup.in(home, other)).get().returns(40L, LatestBackup::revision);
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(() -> LatestBackup.requireFolder(home, STORE))
+                .withMessageContaining("its disk is not mounted");
+        assertThat(take(50).elsewhere()).singleElement().returns(40L, LatestBackup::revision);
+    }
+
+    @Test
+    void whatAnOlderProgramWroteStillCounts() throws Exception {
+        Files.writeString(
+                records.resolve("last-backup.json"),
+                """
+                {"format": 1, "id": "x", "revision": 41, "takenAt": "2026-03-01T11:00:00Z",
+                 "storedBytes": 4096, "location": "file:///store"}
+                """);
+
+        assertThat(take(50, "keys are gone").choosable())
+                .hasValueSatisfying(before -> assertThat(before.revision()).isEqualTo(41));
+    }
+}

@@ -1,0 +1,102 @@
+package dev.quorate.backup.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import dev.quorate.backup.capture.DataLossHeuristics.Figures;
+import dev.quorate.backup.capture.DataLossHeuristicsTest;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.VerificationRecord;
+import dev.quorate.backup.format.SignatureStatus;
+import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.status.RepositorySummary.Newest;
+import dev.quorate.backup.status.RepositorySummary.Proven;
+import dev.quorate.certs.SigningKey;
+
+import org.junit.jupiter.api.Test;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/// What is told of a store to those who do not ask it.
+class RepositorySummaryTest {
+    private static final SigningKey OURS = SigningKey.create();
+    private static final Manifest MANIFEST =
+            DataLossHeuristicsTest.manifest(new Figures(day(0), 100, 10), List.of());
+
+    private static Instant day(int day) {
+        return Instant.parse("2026-03-01T00:00:00Z").plus(Duration.ofDays(day));
+    }
+
+    private static VerificationRecord proof(VerificationLevel level, int day) {
+        return new VerificationRecord(
+                MANIFEST.id(),
+                MANIFEST.lineage(),
+                MANIFEST.stored(),
+                level,
+                Optional.empty(),
+                "test",
+                day(day));
+    }
+
+    private static Backup backup(SigningKey signer, VerificationRecord... proofs) {
+        var signing = new SignatureStatus.Signed(signer.verifyingKey());
+        return new Backup(MANIFEST, signing, List.of(proofs), false, true);
+    }
+
+    private static RepositorySummary survey(Backup... backups) {
+        return RepositorySummary.of(
+                new Catalog("dev", List.of(backups), List.of(), List.of()),
+                new LogCatalog("dev", List.of(), List.of(), List.of()),
+                OURS.verifyingKey(),
+                Optional.empty(),
+                day(99),
+                "file:///store");
+    }
+
+    @Test
+    void aLookThatProvesLessMakesNoDrillNewer() {
+        var survey =
+                survey(
+                        backup(
+                                OURS,
+                                proof(VerificationLevel.RESTORED, 1),
+                                proof(VerificationLevel.HASHKV, 2),
+                                proof(VerificationLevel.STRUCTURE, 60)));
+
+        assertThat(survey.proven())
+                .extracting(Proven::level, Proven::verifiedAt)
+                .containsExactly(
+                        tuple("stored", day(60)),
+                        tuple("sound", day(60)),
+                        tuple("true", day(2)),
+                        tuple("drilled", day(1)));
+        assertThat(survey.newest()).get().extracting(Newest::verifiedAt).isEqualTo(day(1));
+    }
+
+    /// It would hide for as long that no more are taken.
+    @Test
+    void aBackupOfAClockThatRanAheadIsNotTheNewest() {
+        var later = DataLossHeuristicsTest.manifest(new Figures(day(200), 90, 10), List.of());
+        var signing = new SignatureStatus.Signed(OURS.verifyingKey());
+        var ahead = new Backup(later, signing, List.of(), false, true);
+
+        assertThat(survey(ahead, backup(OURS)).newest())
+                .get()
+                .extracting(Newest::id)
+                .isEqualTo(MANIFEST.id().toString());
+        assertThat(survey(ahead).newest()).isPresent();
+    }
+
+    @Test
+    void whatAStrangerSaysOfItsSizeCountsForNothing() {
+        var planted = backup(SigningKey.create());
+
+        assertThat(survey(backup(OURS), planted).storedBytes()).contains(MANIFEST.stored().bytes());
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.backup.verify;
-
-import org.jspecify.annotations.NullMarked;

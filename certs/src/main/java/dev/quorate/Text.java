@@ -1,0 +1,132 @@
+package dev.quorate;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/// Formats sizes, durations, times and counts for messages.
+public final class Text {
+    /// What fits on a line for a person.
+    public static final int COLUMNS_MAX = 120;
+
+    private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB"};
+
+    private static final DateTimeFormatter EXACT =
+            DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSS'Z'", Locale.ROOT)
+                    .withZone(ZoneOffset.UTC);
+
+    private Text() {}
+
+    /// Returns a count with its noun, such as `1 member` or `3 members`.
+    public static String count(long count, String noun) {
+        return count(count, noun, noun + "s");
+    }
+
+    /// Returns a count with a noun or phrase whose plural is irregular, such as `2 members are`.
+    public static String count(long count, String singular, String plural) {
+        return count + " " + (count == 1 ? singular : plural);
+    }
+
+    /// Returns a timeout or interval, such as `250ms`, `90s` as `1m30s`, or `10m`.
+    public static String duration(Duration duration) {
+        var millis = duration.toMillis();
+        if (millis > 0 && millis < 1000) {
+            return millis + "ms";
+        }
+        return millis > 0 && millis < 10_000 && millis % 1000 != 0
+                ? millis / 100 / 10.0 + "s"
+                : age(duration);
+    }
+
+    /// Returns bytes with a binary unit, such as `13.9 MiB` or `8 GiB`.
+    public static String size(long bytes) {
+        double value = bytes;
+        int unit = 0;
+        while (value >= 1024 && unit < UNITS.length - 1) {
+            value /= 1024;
+            unit++;
+        }
+        return String.format(Locale.ROOT, "%.1f", value).replace(".0", "") + " " + UNITS[unit];
+    }
+
+    /// The two largest units, such as `2d6h` or `41m`.
+    public static String age(Duration duration) {
+        var seconds = Math.max(0, duration.toSeconds());
+        if (seconds < 60) {
+            return seconds + "s";
+        }
+        if (seconds < 3600) {
+            return seconds / 60
+                    + "m"
+                    + (seconds < 600 && seconds % 60 > 0 ? seconds % 60 + "s" : "");
+        }
+        if (seconds < 86_400) {
+            return seconds / 3600
+                    + "h"
+                    + (seconds % 3600 / 60 > 0 ? seconds % 3600 / 60 + "m" : "");
+        }
+        return seconds / 86_400
+                + "d"
+                + (seconds % 86_400 / 3600 > 0 ? seconds % 86_400 / 3600 + "h" : "");
+    }
+
+    /// RFC 3339 in UTC, to the second.
+    public static String time(Instant instant) {
+        return instant.truncatedTo(ChronoUnit.SECONDS).toString();
+    }
+
+    /// RFC 3339 in UTC, to the millisecond.
+    public static String exactTime(Instant instant) {
+        return EXACT.format(instant);
+    }
+
+    public static String seconds(Duration duration) {
+        return String.format(Locale.ROOT, "%.2fs", duration.toMillis() / 1000.0);
+    }
+
+    /// The text, or its beginning and an ellipsis where it is too long for a column.
+    public static String shortened(String text, int lengthMax) {
+        return text.length() <= lengthMax ? text : text.substring(0, lengthMax - 1) + "…";
+    }
+
+    /// The text in lines of at most [#COLUMNS_MAX], broken between words; a longer word stays
+    /// whole.
+    ///
+    /// @param further what every line but the first begins with
+    public static List<String> wrapped(String text, String further) {
+        var lines = new ArrayList<String>();
+        var rest = text;
+        while (rest.length() > COLUMNS_MAX) {
+            var indent = rest.length() - rest.stripLeading().length();
+            var end = rest.lastIndexOf(' ', COLUMNS_MAX);
+            if (end <= indent) {
+                end = rest.indexOf(' ', COLUMNS_MAX);
+            }
+            if (end < 0) {
+                break;
+            }
+            lines.add(rest.substring(0, end).stripTrailing());
+            rest = further + rest.substring(end).strip();
+        }
+        lines.add(rest);
+        return lines;
+    }
+
+    /// The same text without control characters, which could drive the terminal of whoever reads
+    /// it.
+    public static String printable(String text) {
+        return text.codePoints()
+                .map(c -> Character.isISOControl(c) || isBidirectional(c) ? '?' : c)
+                .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
+                .toString();
+    }
+
+    private static boolean isBidirectional(int c) {
+        return (c >= 0x202A && c <= 0x202E) || (c >= 0x2066 && c <= 0x2069);
+    }
+}

@@ -1,0 +1,126 @@
+package dev.quorate.app;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.certs.Tls;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.release.install.EtcdReleases;
+import dev.quorate.manager.spec.local.FreePorts;
+import dev.quorate.manager.spec.local.PortChooser;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.file.StateDirectory;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Map;
+
+/// The entry point of the application layer: the state directory, its clusters and the etcd
+/// binaries. Nothing is opened until it is used, so `--help` touches no file.
+///
+/// @param variables the environment variables of the process
+public record AppContext(Map<String, String> variables, InstantSource clock) {
+    /// How long one member may take to answer before a command decides without it. Only a member
+    /// that is frozen costs so much.
+    public static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
+
+    /// Returns `$QUORATE_HOME`. The default is `/var/lib/quorate` for root, and the XDG state
+    /// directory for other users.
+    public Path stateRoot() {
+        var configured = variables.getOrDefault("QUORATE_HOME", "");
+        if (!configured.isEmpty()) {
+            return Path.of(configured).toAbsolutePath().normalize();
+        }
+        if ("root".equals(System.getProperty("user.name"))) {
+            return Path.of("/var/lib/quorate");
+        }
+        var xdg = variables.getOrDefault("XDG_STATE_HOME", "");
+        var home = variables.getOrDefault("HOME", System.getProperty("user.home"));
+        return (xdg.startsWith("/") ? Path.of(xdg) : Path.of(home, ".local", "state"))
+                .resolve("quorate");
+    }
+
+    public StateDirectory stateDirectory() throws IOException {
+        return StateDirectory.open(stateRoot());
+    }
+
+    public ClusterRegistry clusters() throws IOException {
+        Tls.prepare();
+        return new ClusterRegistry(stateDirectory(), clock, new SecureRandom());
+    }
+
+    public PortChooser ports() {
+        var first = variables.getOrDefault("QUORATE_FIRST_PORT", "");
+        return first.isEmpty() ? FreePorts.of(stateRoot()) : FreePorts.from(first);
+    }
+
+    public EtcdReleases releases() {
+        return new EtcdReleases(machine(), Clock.systemUTC());
+    }
+
+    /// This machine, with the variables of this command.
+    public Machine machine() {
+        var machine = Machine.current();
+        return new Machine(variables, machine.osName(), machine.osArch(), machine.userName());
+    }
+
+    public EtcdBinaries binaries(EtcdVersion version, ProgressListener listener)
+            throws IOException, InterruptedException {
+        try (var progress = new InstallProgress(version, listener)) {
+            return releases().obtain(version, progress);
+        }
+    }
+
+    /// Opens a cluster. The caller closes it.
+    ///
+    /// @param named null for the only cluster that is not destroyed
+    public Cluster open(@Nullable String named) throws IOException {
+        if (named != null) {
+            return clusters().open(named);
+        }
+        var home = stateDirectory();
+        var names = new ArrayList<String>();
+        for (var name : home.clusters()) {
+            if (home.cluster(name).orElseThrow().record().state() != State.DESTROYED) {
+                names.add(name);
+            }
+        }
+        if (names.size() == 1) {
+            return clusters().open(names.getFirst());
+        }
+        throw new OperatorException(
+                names.isEmpty() ? Failure.NOT_FOUND : Failure.BAD_INPUT,
+                names.isEmpty() ? ErrorCode.NO_CLUSTER : ErrorCode.AMBIGUOUS_CLUSTER,
+                names.isEmpty()
+                        ? "no cluster is known in " + home.root()
+                        : "several clusters are known: " + String.join(", ", names),
+                "Nothing was changed.",
+                names.isEmpty()
+                        ? "quorate cluster create NAME --local 3"
+                        : "say which one: -c " + names.getFirst());
+    }
+
+    /// For whatever a destroyed cluster no longer has: members, health, a plan.
+    public static void requireNotDestroyed(Cluster cluster) throws IOException {
+        if (cluster.record().state() == State.DESTROYED) {
+            throw new OperatorException(
+                    Failure.NOT_FOUND,
+                    ErrorCode.CLUSTER_DESTROYED,
+                    "cluster %s was destroyed".formatted(cluster.name()),
+                    "Its backups, and what was set aside of its data, are as they were.",
+                    "quorate restore run -c %1$s --latest --as NAME --local 3; its data: quorate member quarantine list -c %1$s"
+                            .formatted(cluster.name()));
+        }
+    }
+}

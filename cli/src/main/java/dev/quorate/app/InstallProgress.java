@@ -1,0 +1,38 @@
+package dev.quorate.app;
+
+import dev.quorate.manager.release.ReleaseProgress;
+import dev.quorate.manager.spec.value.EtcdVersion;
+
+/// Tells a person how far an installation is: a line for each phase, and the bytes of a long one.
+public final class InstallProgress implements ReleaseProgress, AutoCloseable {
+    private final EtcdVersion version;
+    private final ProgressListener.Transfer progress;
+    private String phase = "";
+    private long seen;
+
+    public InstallProgress(EtcdVersion version, ProgressListener listener) {
+        this.version = version;
+        this.progress = listener.transfer();
+    }
+
+    @Override
+    public void phase(String text) {
+        phase = text;
+        seen = 0;
+        progress.note("etcd %s: %s".formatted(version, text));
+    }
+
+    @Override
+    public void bytes(long done, long total) {
+        if (seen == 0) {
+            progress.begun(phase, total);
+        }
+        progress.moved(done - seen);
+        seen = done;
+    }
+
+    @Override
+    public void close() {
+        progress.close();
+    }
+}

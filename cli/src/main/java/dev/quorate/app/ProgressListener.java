@@ -1,0 +1,58 @@
+package dev.quorate.app;
+
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.manager.control.OperationListener;
+
+/// Receives progress from a service. A listener only displays; it never influences the work.
+public interface ProgressListener {
+    /// Ignores all progress.
+    ProgressListener NONE = new ProgressListener() {};
+
+    /// A stretch of work, which ends when it is closed.
+    interface Scope extends AutoCloseable {
+        @Override
+        void close();
+    }
+
+    /// Receives the byte counts of transfers until it is closed.
+    interface Transfer extends TransferListener, Scope {
+        @Override
+        default void begun(String what, long bytes) {}
+
+        @Override
+        default void moved(long bytes) {}
+
+        @Override
+        default void note(String line) {}
+    }
+
+    /// Reports one line that is not part of the result, such as a warning.
+    default void note(String line) {}
+
+    /// Starts work that is announced only if it turns out to be slow.
+    default Scope task(String description) {
+        return () -> {};
+    }
+
+    /// Starts work that the user may interrupt and rerun.
+    ///
+    /// @param state one sentence on the state that an interruption leaves behind
+    default Scope interruptible(String state) {
+        return () -> {};
+    }
+
+    /// Starts a journaled operation, which resumes when it is rerun after an interruption.
+    default Scope resumable() {
+        return interruptible("Completed steps are kept. Run the same command to resume.");
+    }
+
+    /// Starts downloads, uploads or other work that is measured in bytes.
+    default Transfer transfer() {
+        return () -> {};
+    }
+
+    /// Returns a listener for the steps of one operation.
+    default OperationListener steps() {
+        return OperationListener.none();
+    }
+}

@@ -1,0 +1,49 @@
+package dev.quorate.app;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+
+import dev.quorate.manager.state.JsonFormat;
+
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.databind.MapperFeature;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
+
+import java.time.Duration;
+import java.util.List;
+
+/// Serializes the result records of services, so that every front end reports the same fields.
+///
+/// Only record components are written. An empty `Optional` is `null`, an `Instant` is RFC 3339
+/// text, and a `Duration` is a number of seconds with millisecond precision.
+public final class ResultJson {
+    private static final JsonMapper MAPPER =
+            JsonFormat.mapper()
+                    .rebuild()
+                    .addModule(
+                            new SimpleModule("results")
+                                    .addSerializer(Duration.class, new Seconds()))
+                    .enable(MapperFeature.INFER_RECORD_GETTERS_FROM_COMPONENTS_ONLY)
+                    .changeDefaultPropertyInclusion(_ ->
+                            JsonInclude.Value.construct(
+                                    JsonInclude.Include.ALWAYS, JsonInclude.Include.ALWAYS))
+                    .build();
+
+    private ResultJson() {}
+
+    /// The result of every service call that lists things.
+    public record Items<T>(List<T> items) {}
+
+    public static JsonMapper mapper() {
+        return MAPPER;
+    }
+
+    private static final class Seconds extends ValueSerializer<Duration> {
+        @Override
+        public void serialize(Duration duration, JsonGenerator json, SerializationContext context) {
+            json.writeNumber(duration.toMillis() / 1000.0);
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package dev.quorate.app.backup;
+
+import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.file.StateDirectory;
+
+import java.io.IOException;
+
+/// The store that a cluster's specification names, or the home's own.
+public record ClusterStore(StoreAddress address, BackupStore store, BackupRepository backups)
+        implements AutoCloseable {
+    /// @throws dev.quorate.OperatorException when it may be a disk that is not mounted
+    public static ClusterStore open(StateDirectory home, Cluster cluster) throws IOException {
+        return open(home, cluster, address(home, cluster));
+    }
+
+    /// What the cluster has stored must be there: a disk that is not mounted has lost nothing.
+    public static ClusterStore open(StateDirectory home, Cluster cluster, StoreAddress address)
+            throws IOException {
+        LatestBackup.requireFolder(cluster.state(), address);
+        var store =
+                address.equals(new StoreAddress.Directory(home.store()))
+                        ? Stores.openOrCreate(address, StoreSettings.DEFAULT)
+                        : Stores.open(address);
+        return new ClusterStore(address, store, BackupRepository.open(store, cluster.name()));
+    }
+
+    /// Where a cluster's backups go to.
+    public static StoreAddress address(StateDirectory home, Cluster cluster) throws IOException {
+        return cluster.spec().backup().store().orElse(new StoreAddress.Directory(home.store()));
+    }
+
+    /// The log of changes.
+    public ChangeLog log(Cluster cluster) throws IOException {
+        return ChangeLog.of(store, cluster);
+    }
+
+    @Override
+    public void close() {
+        store.close();
+    }
+}

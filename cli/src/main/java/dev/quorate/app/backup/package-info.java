@@ -1,0 +1,5 @@
+/// Application services for backups and the archive.
+@NullMarked
+package dev.quorate.app.backup;
+
+import org.jspecify.annotations.NullMarked;

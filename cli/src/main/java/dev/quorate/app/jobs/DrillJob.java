@@ -1,0 +1,231 @@
+package dev.quorate.app.jobs;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.BuildVersion;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.restore.DrillService;
+import dev.quorate.backup.catalog.DrillRecord;
+import dev.quorate.backup.catalog.DrillRecords;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.schedule.Job;
+import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.backup.status.RepositorySummary;
+import dev.quorate.cli.backup.KeyEventView;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.control.OperationListener;
+import dev.quorate.restore.drill.DrillRunner;
+import dev.quorate.restore.drill.LatestDrill;
+import dev.quorate.restore.plan.RestoreTarget;
+
+import java.io.IOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+
+/// Restores for practice, as `dr drill` does: the newest revision that is kept, into one member.
+///
+/// One at a time, however many clusters are due: a drill takes a processor, and disk for several
+/// copies of a database.
+final class DrillJob implements Job {
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
+    private static final int MEMBERS = 1;
+
+    private final AppContext app;
+    private final ClusterReconciler.Binaries binaries;
+    private final AgeIdentities identities;
+    private final Semaphore turn = new Semaphore(1);
+
+    /// @param identities for clusters whose backups are encrypted
+    DrillJob(AppContext app, ClusterReconciler.Binaries binaries, AgeIdentities identities) {
+        this.app = app;
+        this.binaries = binaries;
+        this.identities = identities;
+    }
+
+    @Override
+    public Outcome run(Task task) throws IOException, InterruptedException {
+        if (!turn.tryAcquire()) {
+            throw new OperatorException(
+                    Failure.BUSY,
+                    ErrorCode.DRILL_IN_PROGRESS,
+                    "the drill of another cluster is under way; one is held at a time",
+                    "Nothing was changed.",
+                    "");
+        }
+        try (var way = Preemption.over(task.cluster().state().locks())) {
+            return unlessAsked(way, () -> heldOrClosed(task));
+        } finally {
+            turn.release();
+        }
+    }
+
+    @FunctionalInterface
+    interface Attempt {
+        Outcome run() throws IOException, InterruptedException;
+    }
+
+    /// However an attempt puts it that it was interrupted: clients of stores have their own ways.
+    static Outcome unlessAsked(Preemption way, Attempt attempt)
+            throws IOException, InterruptedException {
+        try {
+            return attempt.run();
+        } catch (InterruptedException told) {
+            throw ended(way, told);
+        } catch (IOException | RuntimeException problem) {
+            if (way.asked() || interrupted(problem)) {
+                throw ended(way, problem);
+            }
+            throw problem;
+        }
+    }
+
+    private static boolean interrupted(Exception problem) {
+        return Thread.currentThread().isInterrupted()
+                || problem instanceof ClosedByInterruptException
+                || (problem instanceof OperatorException known
+                        && known.failure() == Failure.INTERRUPTED);
+    }
+
+    private Outcome heldOrClosed(Task task) throws IOException, InterruptedException {
+        try {
+            return held(task);
+        } catch (OperatorException problem) {
+            if (problem.failure() == Failure.WRONG_KEY) {
+                var why =
+                        identities.any()
+                                ? "the daemon's identity does not open the backups"
+                                : "the backups are encrypted and the daemon has no identity";
+                return Outcome.found(
+                        "not held, since %s: %s".formatted(why, problem.problem()),
+                        "by hand: quorate dr drill -c %s --identity FILE; for good: quorate daemon run --identity FILE, or take drills out of the specification"
+                                .formatted(task.cluster().name()));
+            }
+            throw problem;
+        }
+    }
+
+    /// Told to end. What it leaves undone is not a failure.
+    private static InterruptedException ended(Preemption way, Exception told) {
+        var _ = Thread.interrupted();
+        if (way.asked()) {
+            throw new OperatorException(
+                    Failure.BUSY,
+                    ErrorCode.PREEMPTED,
+                    "a command asked for the cluster; the drill begins anew after it",
+                    "The scratch cluster is removed.",
+                    "",
+                    told);
+        }
+        return new InterruptedException("told to end");
+    }
+
+    private Outcome held(Task task) throws IOException, InterruptedException {
+        var name = task.cluster().name();
+        try (var scope =
+                BackupScope.own(app.stateDirectory(), app.clusters().open(name))
+                        .openedBy(identities)) {
+            var finished =
+                    task.interruptedAt().isPresent()
+                            ? heldSince(scope, task.interruptedAt().get())
+                            : Optional.<DrillRecord>empty();
+            if (finished.isPresent()) {
+                LatestDrill.write(task.cluster().state(), finished.get());
+                return outcome(finished.get(), Optional.empty());
+            }
+            requireBackup(task.cluster());
+            var clock = app.clock();
+            var rehearsal = DrillService.of(scope, new RestoreTarget.Latest(), clock);
+            task.begin().begin();
+            var damage = new ArrayList<OperatorException>();
+            var drill =
+                    rehearsal.hold(
+                            new DrillRunner.Setting(
+                                    MEMBERS,
+                                    binaries.of(rehearsal.version()),
+                                    app.ports(),
+                                    ClusterReconciler.PERSON,
+                                    BuildVersion.read(),
+                                    TIMEOUT,
+                                    clock),
+                            new DrillRunner.Listeners(
+                                    OperationListener.none(),
+                                    TransferListener.none(),
+                                    damage::add));
+            task.hold().check();
+            rehearsal.keep(drill);
+            return outcome(drill, damage.stream().findFirst());
+        }
+    }
+
+    /// A cluster that is new has nothing yet to bring back. Asked of this manager's own records:
+    /// the store is not searched again and again.
+    private static void requireBackup(Cluster cluster) throws IOException {
+        if (LatestBackup.read(cluster.state()).isEmpty()
+                && RepositorySummary.read(cluster.state())
+                        .flatMap(RepositorySummary::newest)
+                        .isEmpty()) {
+            throw new OperatorException(
+                    Failure.NOT_FOUND,
+                    ErrorCode.NO_BACKUP_YET,
+                    "no backup of %s is known yet".formatted(cluster.name()),
+                    "Nothing was changed.",
+                    "quorate backup now -c " + cluster.name());
+        }
+    }
+
+    /// What an attempt that was cut off had come to nevertheless.
+    private static Optional<DrillRecord> heldSince(BackupScope scope, Instant since)
+            throws IOException {
+        return DrillRecords.open(scope.store(), scope.name())
+                .newest(scope.trusted().orElseThrow(), 1)
+                .stream()
+                .filter(drill -> !drill.at().isBefore(since.truncatedTo(ChronoUnit.MILLIS)))
+                .filter(DrillJob::compared)
+                .findFirst();
+    }
+
+    /// Whether its members served. If not, another time they may. The hash does not tell: it is
+    /// left out of what is kept of encrypted backups.
+    private static boolean compared(DrillRecord drill) {
+        return drill.passed() || drill.keys() != 0;
+    }
+
+    /// @param damage of what is kept, if that was found
+    /// @throws OperatorException when it is worth another try before the next slot
+    static Outcome outcome(DrillRecord drill, Optional<OperatorException> damage) {
+        if (damage.isPresent()) {
+            // Its remedy is for somebody who restores.
+            return Outcome.found(
+                    "FAILED: " + damage.get().problem(),
+                    "quorate backup now -c " + drill.cluster());
+        }
+        var remedy = "quorate dr status -c " + drill.cluster();
+        if (drill.passed()) {
+            return Outcome.well(
+                    "passed: revision %d, %s keys equal, recovery time %s"
+                            .formatted(
+                                    drill.revision(),
+                                    KeyEventView.count(drill.keys()),
+                                    Text.seconds(drill.took().total())));
+        }
+        if (!compared(drill)) {
+            throw new OperatorException(
+                    Failure.MISMATCH,
+                    ErrorCode.DRILL_FAILED,
+                    "the drill failed: " + drill.problem().orElseThrow(),
+                    "The cluster itself is as it was.",
+                    remedy);
+        }
+        return Outcome.found("FAILED: " + drill.problem().orElseThrow(), remedy);
+    }
+}

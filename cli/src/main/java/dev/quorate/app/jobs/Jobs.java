@@ -1,0 +1,182 @@
+package dev.quorate.app.jobs;
+
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.BuildVersion;
+import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.certs.AutomaticRenewal;
+import dev.quorate.app.status.RecoveryStatus;
+import dev.quorate.backup.capture.SnapshotBackup;
+import dev.quorate.backup.capture.SnapshotBackup.Captured;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.schedule.Job;
+import dev.quorate.backup.schedule.Job.Outcome;
+import dev.quorate.backup.schedule.Job.Task;
+import dev.quorate.backup.schedule.JobType;
+import dev.quorate.backup.status.RepositorySummary;
+import dev.quorate.daemon.DaemonJobs;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.restore.RestoreRates;
+import dev.quorate.restore.plan.RestorableCatalog;
+import dev.quorate.restore.plan.RestoreChain;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/// How each kind of scheduled work is done: by the daemon, or by a person who asks for it.
+public final class Jobs {
+    private final AppContext app;
+    private final ClusterReconciler.Binaries binaries;
+    private final AgeIdentities identities;
+    private final StateDirectory home;
+    private final InstantSource clock;
+
+    /// A daemon begins with all its clusters at once, and each takes memory for its catalogue.
+    private final Semaphore surveys = new Semaphore(4);
+
+    private Jobs(
+            AppContext app,
+            ClusterReconciler.Binaries binaries,
+            AgeIdentities identities,
+            StateDirectory home) {
+        this.app = app;
+        this.binaries = binaries;
+        this.identities = identities;
+        this.home = home;
+        this.clock = app.clock();
+    }
+
+    /// @param binaries for the scratch clusters of drills
+    /// @param identities for drills of encrypted backups; nothing else is given them
+    public static Jobs of(
+            AppContext app, ClusterReconciler.Binaries binaries, AgeIdentities identities)
+            throws IOException {
+        return new Jobs(app, binaries, identities, app.stateDirectory());
+    }
+
+    public DaemonJobs duties() throws IOException {
+        return new DaemonJobs(
+                byKind(),
+                this::survey,
+                new AutomaticRenewal(clock),
+                cluster -> RecoveryStatus.of(cluster, clock.instant()).restorable(),
+                BuildVersion.read());
+    }
+
+    public Map<JobType, Job> byKind() {
+        return Map.of(
+                JobType.SNAPSHOT, this::snapshot,
+                JobType.RETENTION, new PruneJob(home, clock),
+                JobType.VERIFICATION, new VerificationJob(home, clock),
+                JobType.DRILL, new DrillJob(app, binaries, identities));
+    }
+
+    private Outcome snapshot(Task task) throws IOException, InterruptedException {
+        var cluster = task.cluster();
+        try (var opened = ClusterStore.open(home, cluster)) {
+            var finished =
+                    task.interruptedAt().isPresent()
+                            ? takenSince(opened, cluster, task.interruptedAt().get())
+                            : Optional.<Backup>empty();
+            if (finished.isPresent()) {
+                return Outcome.well("backup %s had been taken".formatted(finished.get().id()));
+            }
+            task.begin().begin();
+            var captured =
+                    new SnapshotBackup(
+                                    cluster,
+                                    opened.backups(),
+                                    BuildVersion.read(),
+                                    clock,
+                                    TransferListener.none())
+                            .run(task.hold(), opened.address());
+            return outcome(captured);
+        }
+    }
+
+    /// Damaged data of a member is seen nowhere else; one that only did not answer is.
+    static Outcome outcome(Captured captured) {
+        var manifest = captured.manifest();
+        if (manifest.suspect()) {
+            return Outcome.found(
+                    "backup %s is suspect: %s"
+                            .formatted(manifest.id(), manifest.suspicions().getFirst()),
+                    "quorate backup show %s -c %s".formatted(manifest.id(), manifest.cluster()));
+        }
+        var damaged = captured.damaged();
+        if (damaged.isPresent()) {
+            return Outcome.found(
+                    "backup %s was taken, but %s".formatted(manifest.id(), damaged.get().problem()),
+                    damaged.get().remedy());
+        }
+        return Outcome.well(
+                "backup %s, revision %d, %s stored%s"
+                        .formatted(
+                                manifest.id(),
+                                manifest.revision(),
+                                Text.size(manifest.stored().bytes()),
+                                captured.warnings().stream()
+                                        .map("; warning: "::concat)
+                                        .collect(Collectors.joining())));
+    }
+
+    /// What an attempt that was cut off had finished nevertheless.
+    private static Optional<Backup> takenSince(ClusterStore opened, Cluster cluster, Instant since)
+            throws IOException {
+        var key = cluster.pki().signer().verifyingKey();
+        return opened.backups().catalogue().backups().stream()
+                .filter(backup ->
+                        backup.choosable(key) && !backup.manifest().takenAt().isBefore(since))
+                .max(Comparator.comparing(Backup::id));
+    }
+
+    /// @throws OperatorException when the store does not answer
+    public void survey(Cluster cluster) throws IOException, InterruptedException {
+        // A store that hangs must not keep others waiting: the next survey is never far.
+        if (!surveys.tryAcquire(1, TimeUnit.MINUTES)) {
+            return;
+        }
+        try {
+            surveyNow(cluster);
+        } finally {
+            surveys.release();
+        }
+    }
+
+    private void surveyNow(Cluster cluster) throws IOException {
+        var key = cluster.pki().signer().verifyingKey();
+        try (var opened = ClusterStore.open(home, cluster)) {
+            // What is stored while the store answers may be missing in its answer.
+            var asked = clock.instant();
+            var catalogue = opened.backups().catalogue();
+            var log = opened.log(cluster).catalogue();
+            var route = new RestorableCatalog(catalogue, log, Optional.of(key)).newest();
+            var restore =
+                    route.isPresent()
+                            ? measured(route.get(), opened, cluster.spec().members())
+                            : Optional.<Duration>empty();
+            RepositorySummary.of(catalogue, log, key, restore, asked, opened.address().identity())
+                    .write(cluster.state());
+        }
+    }
+
+    /// What a restore would take; empty when that would be a guess.
+    private Optional<Duration> measured(RestoreChain route, ClusterStore from, int members) {
+        var estimate =
+                RestoreRates.read(home.root()).estimate(route, from.address().toString(), members);
+        return estimate.firstGuess() ? Optional.empty() : Optional.of(estimate.phases().total());
+    }
+}

@@ -1,0 +1,138 @@
+package dev.quorate.cli;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.app.Errors;
+import dev.quorate.cli.command.AfterOutputException;
+import dev.quorate.cli.command.Terminal;
+import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.cli.output.Document;
+import dev.quorate.cli.output.ExitCode;
+import dev.quorate.cli.output.Format;
+
+import picocli.CommandLine;
+import picocli.CommandLine.IExecutionExceptionHandler;
+import picocli.CommandLine.IParameterExceptionHandler;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.UnmatchedArgumentException;
+
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/// Tells a failure to the person or program that asked: cause, what is unchanged, what to type
+/// next.
+public final class ErrorHandler implements IExecutionExceptionHandler, IParameterExceptionHandler {
+    private static final Pattern DOCUMENT =
+            Pattern.compile(
+                    "(^| )(-o[ =]?|--output[ =])(json|yaml)( |$)", Pattern.CASE_INSENSITIVE);
+
+    @Override
+    public int handleExecutionException(
+            Exception problem, CommandLine commandLine, ParseResult parsed) {
+        var err = commandLine.getErr();
+        if (problem instanceof Terminal.Unread) {
+            err.println("note:  the rest was not looked for: " + problem.getMessage());
+            err.flush();
+            return ExitCode.UNREAD;
+        }
+        var failure =
+                ofItsStore(
+                        Errors.explain(
+                                problem instanceof AfterOutputException late
+                                        ? late.problem()
+                                        : problem),
+                        parsed);
+        if (document(parsed) && !(problem instanceof AfterOutputException)) {
+            print(failure, commandLine);
+        }
+        err.println("error: " + printable(failure.problem()));
+        err.println("       " + printable(failure.unchanged()));
+        err.println("next:  " + printable(failure.remedy()));
+        if (verbose(commandLine)) {
+            problem.printStackTrace(err);
+        }
+        err.flush();
+        return failure.failure().exitCode();
+    }
+
+    @Override
+    public int handleParseException(ParameterException problem, String[] args) {
+        var commandLine = problem.getCommandLine();
+        // Some of picocli's messages begin with the word that stands before all of them here.
+        var message = String.valueOf(problem.getMessage()).replaceFirst("^Error: ", "");
+        var unchanged = "Nothing was attempted.";
+        var remedy = commandLine.getCommandSpec().qualifiedName() + " --help";
+        if (wantsDocument(args)) {
+            print(
+                    new OperatorException(
+                            Failure.BAD_INPUT, ErrorCode.USAGE, message, unchanged, remedy),
+                    commandLine);
+        }
+        var err = commandLine.getErr();
+        err.println("error: " + printable(message));
+        UnmatchedArgumentException.printSuggestions(problem, err);
+        err.println("       " + unchanged);
+        err.println("next:  " + remedy);
+        err.flush();
+        return Failure.BAD_INPUT.exitCode();
+    }
+
+    private static void print(OperatorException failure, CommandLine commandLine) {
+        commandLine
+                .getOut()
+                .println(
+                        new Document()
+                                .with("kind", "Error")
+                                .with("code", failure.code())
+                                .with("exit", failure.failure().exitCode())
+                                .with("message", failure.problem())
+                                .with("unchanged", failure.unchanged())
+                                .with("remedy", failure.remedy())
+                                .with("details", failure.details())
+                                .json());
+        commandLine.getOut().flush();
+    }
+
+    /// Whether a document was asked for by arguments that cannot be parsed.
+    private static boolean wantsDocument(String[] args) {
+        return DOCUMENT.matcher(String.join(" ", args)).find();
+    }
+
+    private static String printable(String text) {
+        return text.lines().map(Text::printable).collect(Collectors.joining("\n       "));
+    }
+
+    /// Who has named a store goes on with that one.
+    private static OperatorException ofItsStore(OperatorException failure, ParseResult parsed) {
+        return leaf(parsed).commandSpec().mixins().values().stream()
+                .map(CommandSpec::userObject)
+                .filter(StoreOptions.class::isInstance)
+                .map(StoreOptions.class::cast)
+                .findFirst()
+                .map(store -> failure.withRemedy(store.completed(failure.remedy())))
+                .orElse(failure);
+    }
+
+    private static boolean document(ParseResult parsed) {
+        var leaf = leaf(parsed);
+        var output = leaf.matchedOption("--output");
+        return output != null && output.getValue() instanceof Format format && format.document();
+    }
+
+    private static boolean verbose(CommandLine commandLine) {
+        return commandLine.getCommandSpec().root().userObject() instanceof QuorateCommand root
+                && root.verbose();
+    }
+
+    private static ParseResult leaf(ParseResult parsed) {
+        var leaf = parsed;
+        while (leaf.hasSubcommand()) {
+            leaf = leaf.subcommand();
+        }
+        return leaf;
+    }
+}

@@ -1,0 +1,44 @@
+package dev.quorate.cli.admin;
+
+import dev.quorate.cli.cluster.ClusterEnvCommand;
+import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.manager.release.EtcdBinary;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+@Command(
+        name = "etcdctl",
+        description = {
+            "Run the etcdctl of a cluster's version with its addresses and certificates.",
+            "Its exit code is passed on."
+        },
+        footer = "  quorate etcdctl -c dev -- endpoint status -w table")
+public final class EtcdctlCommand extends BaseCommand {
+    @Parameters(paramLabel = "ARGS", arity = "0..*", description = "What etcdctl is given.")
+    private List<String> arguments = List.of();
+
+    @Mixin private ClusterOption option;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        var terminal = terminal();
+        var command = new ArrayList<String>();
+        ProcessBuilder etcdctl;
+        try (var cluster = app().open(option.name)) {
+            var binaries = app().binaries(cluster.spec().version(), terminal);
+            command.add(binaries.verified(EtcdBinary.ETCDCTL).toString());
+            command.addAll(arguments);
+            etcdctl = new ProcessBuilder(command).inheritIO();
+            etcdctl.environment().keySet().removeIf(name -> name.startsWith("ETCDCTL_"));
+            etcdctl.environment().putAll(ClusterEnvCommand.variables(cluster));
+        }
+        return etcdctl.start().waitFor();
+    }
+}

@@ -1,0 +1,5 @@
+/// The `certs` commands.
+@NullMarked
+package dev.quorate.cli.certs;
+
+import org.jspecify.annotations.NullMarked;

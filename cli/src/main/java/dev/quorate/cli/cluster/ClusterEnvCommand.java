@@ -1,0 +1,71 @@
+package dev.quorate.cli.cluster;
+
+import dev.quorate.app.cluster.MemberHosts;
+import dev.quorate.certs.ClusterPki;
+import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.release.EtcdBinaries;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+@Command(
+        name = "env",
+        description = "Print shell exports with which plain etcdctl talks to a cluster.",
+        footer = "  eval \"$(quorate cluster env -c dev)\"; etcdctl member list")
+public final class ClusterEnvCommand extends BaseCommand {
+    @Parameters(paramLabel = "NAME", arity = "0..1", description = "The cluster, as with -c.")
+    private @Nullable String name;
+
+    @Mixin private ClusterOption option;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        var terminal = terminal();
+        try (var cluster = app().open(option.or(name).name)) {
+            var binaries = app().binaries(cluster.spec().version(), terminal);
+            variables(cluster)
+                    .forEach((key, value) ->
+                            terminal.data("export %s=%s".formatted(key, quoted(value))));
+            terminal.data("export PATH=%s:\"$PATH\"".formatted(quoted(directory(binaries))));
+        }
+        return ExitCode.DONE;
+    }
+
+    /// What etcdctl reads: every member's address, and our own client certificate.
+    public static Map<String, String> variables(Cluster cluster)
+            throws IOException, InterruptedException {
+        var pair = cluster.pki().client(ClusterPki.OWN_CLIENT);
+        var variables = new LinkedHashMap<String, String>();
+        variables.put(
+                "ETCDCTL_ENDPOINTS",
+                MemberHosts.occupied(cluster).stream()
+                        .map(host -> host.clientUrl())
+                        .collect(Collectors.joining(",")));
+        variables.put("ETCDCTL_CACERT", pair.trustedFile().toString());
+        variables.put("ETCDCTL_CERT", pair.certificateFile().toString());
+        variables.put("ETCDCTL_KEY", pair.keyFile().toString());
+        return variables;
+    }
+
+    static String directory(EtcdBinaries binaries) {
+        var parent = binaries.etcdctl().getParent();
+        return (parent == null ? Path.of(".") : parent).toString();
+    }
+
+    /// For a POSIX shell: nothing inside single quotes has a meaning.
+    private static String quoted(String value) {
+        return "'" + value.replace("'", "'\\''") + "'";
+    }
+}

@@ -1,0 +1,50 @@
+package dev.quorate.cli.command;
+
+import dev.quorate.app.AppContext;
+import dev.quorate.app.Caller;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+import java.util.Objects;
+import java.util.concurrent.Callable;
+
+/// The base class of commands. A command parses its arguments, calls a service, prints the result
+/// and returns the exit code.
+@Command(mixinStandardHelpOptions = true, footerHeading = "%nExamples:%n")
+public abstract class BaseCommand implements Callable<Integer> {
+    @Spec protected CommandSpec spec;
+
+    private @Nullable Environment environment;
+
+    /// Sets the environment. The command tree calls this before the command runs.
+    public final BaseCommand in(Environment environment) {
+        this.environment = environment;
+        return this;
+    }
+
+    protected final Environment environment() {
+        return Objects.requireNonNull(environment);
+    }
+
+    protected final AppContext app() {
+        return environment().app();
+    }
+
+    protected final Caller caller() {
+        return Caller.of(environment().variables());
+    }
+
+    protected final Terminal terminal() {
+        return new Terminal(spec.commandLine(), environment());
+    }
+
+    /// Returns an error for bad arguments, which exits with code 2.
+    protected final ParameterException usageError(String message) {
+        return new ParameterException(spec.commandLine(), message);
+    }
+}

@@ -1,0 +1,36 @@
+package dev.quorate.cli.option;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/// Which cluster a command is about.
+public final class ClusterOption {
+    @Option(
+            names = {"-c", "--cluster"},
+            paramLabel = "NAME",
+            description = "The cluster. Reading may leave it out when this home knows only one.")
+    public @Nullable String name;
+
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec command;
+
+    /// Returns the name for a command that changes the cluster, which never uses a default.
+    public String required() {
+        if (name == null) {
+            throw new ParameterException(command.commandLine(), "Missing required option: -c NAME");
+        }
+        return name;
+    }
+
+    /// Accepts the cluster's name as a positional argument too.
+    public ClusterOption or(@Nullable String positional) {
+        if (positional != null) {
+            name = positional;
+        }
+        return this;
+    }
+}

@@ -1,0 +1,20 @@
+package dev.quorate.cli.option;
+
+import dev.quorate.backup.inspect.KeyText;
+
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
+
+/// A key, or the beginning of one, as it is typed: any byte can be written as `\xNN`.
+public record KeyBytes(byte[] bytes) {
+    public static final class Option implements ITypeConverter<KeyBytes> {
+        @Override
+        public KeyBytes convert(String text) {
+            try {
+                return new KeyBytes(KeyText.parse(text));
+            } catch (IllegalArgumentException malformed) {
+                throw new TypeConversionException(malformed.getMessage());
+            }
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package dev.quorate.daemon;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.ConsoleAppender;
+
+import org.slf4j.LoggerFactory;
+
+/// Where the daemon's log goes: to standard error, without the noise of libraries.
+public final class DaemonLog {
+    private DaemonLog() {}
+
+    /// To be called before anything has a logger; where another log is in place already, that one
+    /// stays.
+    public static void begin(LogFormat format) {
+        System.setProperty("slf4j.internal.verbosity", "WARN");
+        System.setProperty("slf4j.provider", "ch.qos.logback.classic.spi.LogbackServiceProvider");
+        if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {
+            return;
+        }
+        // Without a configuration logback logs everything, to standard output.
+        context.reset();
+        var lines = new LogLayout(format);
+        lines.setContext(context);
+        lines.start();
+        var appender = new ConsoleAppender<ILoggingEvent>();
+        appender.setContext(context);
+        appender.setTarget("System.err");
+        appender.setEncoder(lines);
+        appender.start();
+        var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
+        root.setLevel(Level.WARN);
+        root.addAppender(appender);
+        context.getLogger("dev.quorate").setLevel(Level.INFO);
+    }
+}

@@ -1,0 +1,115 @@
+package dev.quorate.app.restore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.quorate.OperatorException;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.backup.catalog.DrillRecord;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.VerificationEvidence;
+import dev.quorate.backup.format.ContentDigest;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.cli.Shell;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.restore.drill.LatestDrill;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/// What is kept of drills, and what they prove of a snapshot of revision 100.
+public class DrillServiceTest {
+    private static final Instant TAKEN = Instant.parse("2026-01-02T03:00:00Z");
+    private static final ContentDigest DIGEST = new ContentDigest("0".repeat(64), 100);
+    public static final Manifest BASE =
+            new Manifest(
+                    "dev",
+                    "uid",
+                    new LineageId("00000000000000c1-aa"),
+                    "00000000000000c1",
+                    "3.6.16",
+                    "3.6.0",
+                    new Manifest.Source("dev-1", new MemberId(1), 100),
+                    100,
+                    -1,
+                    7,
+                    42,
+                    DIGEST,
+                    DIGEST,
+                    Optional.empty(),
+                    new Manifest.Auth(false, 1),
+                    "test",
+                    TAKEN,
+                    TAKEN,
+                    List.of());
+
+    @TempDir Path directory;
+
+    /// Of encrypted backups, as the daemon holds it.
+    public static DrillRecord drill(long revision, long keys, Optional<String> problem) {
+        var second = Duration.ofSeconds(1);
+        return new DrillRecord(
+                "dev",
+                BASE.lineage(),
+                BASE.id(),
+                revision,
+                "latest",
+                "3.6.16",
+                1,
+                keys,
+                0,
+                problem,
+                new DrillRecord.Phases(second, second, second, second, second),
+                keys == 0 ? Duration.ZERO : second,
+                100,
+                "test",
+                TAKEN.plusSeconds(3600));
+    }
+
+    @Test
+    void aDrillIsKnownHereAlsoWhenTheStoreIsAwayAfterIt() throws Exception {
+        var shell = new Shell(directory.resolve("home"));
+        shell.found("dev");
+        var app = shell.environment().app();
+        try (var cluster = app.clusters().open("dev");
+                var scope = BackupScope.own(app.stateDirectory(), cluster)) {
+            Files.move(app.stateDirectory().store(), directory.resolve("away"));
+
+            assertThatThrownBy(() -> DrillService.remember(scope, drill(100, 9, Optional.empty())))
+                    .isInstanceOf(OperatorException.class);
+
+            assertThat(LatestDrill.read(cluster.state())).map(LatestDrill::revision).contains(100L);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {100, 140})
+    void theSnapshotIsDrilledWithTheChangesBehindItToo(long revision) {
+        var proof = DrillService.proof(drill(revision, 9, Optional.empty()), BASE).orElseThrow();
+
+        assertThat(proof.id()).isEqualTo(BASE.id());
+        assertThat(proof.level()).isEqualTo(VerificationLevel.RESTORED);
+        assertThat(proof.evidence())
+                .contains(new VerificationEvidence.Drilled("3.6.16", revision, 9, 5000));
+    }
+
+    @Test
+    void whatWasCutOutOfItProvesNothingOfTheRest() {
+        assertThat(DrillService.proof(drill(99, 9, Optional.empty()), BASE)).isEmpty();
+    }
+
+    @Test
+    void aDrillThatFailedProvesNothing() {
+        assertThat(DrillService.proof(drill(140, 9, Optional.of("keys differ")), BASE)).isEmpty();
+    }
+}

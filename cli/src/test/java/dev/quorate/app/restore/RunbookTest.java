@@ -1,0 +1,78 @@
+package dev.quorate.app.restore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import dev.quorate.cli.Shell;
+import dev.quorate.manager.spec.local.FreePorts;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.value.DnsLabel;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/// A runbook of a cluster without members or backups.
+class RunbookTest {
+    private static final Pattern BLOCK = Pattern.compile("(?ms)^```.*?^```$");
+    private static final Pattern RESTORED = Pattern.compile("--as (\\S+) --local (\\d)");
+
+    @TempDir Path directory;
+
+    private Shell shell;
+    private String book = "";
+
+    @BeforeEach
+    void write() throws IOException {
+        shell = new Shell(directory.resolve("home"));
+        shell.found("dev");
+        book = shell.type("dr", "runbook", "-c", "dev").out();
+    }
+
+    /// Those in sentences are overlooked: by who is in a hurry, and by the test that types them.
+    @Test
+    void whatIsToBeTypedInAChapterStandsInABlock() {
+        var chapters = book.substring(book.indexOf("\n## "));
+
+        assertThat(BLOCK.matcher(chapters).replaceAll("")).doesNotContain("`quorate ");
+    }
+
+    @Test
+    void theOldClusterIsEndedLastAndNotUnasked() {
+        var lost = book.substring(book.indexOf("## A majority"), book.indexOf("## Data was"));
+
+        assertThat(lost.lines().filter(line -> line.startsWith("quorate ")))
+                .endsWith("quorate cluster env -c dev-new", "quorate cluster destroy dev");
+    }
+
+    /// It has an even number of voters between two changes of single members.
+    @Test
+    void whatIsRestoredHasANameAndANumberThatANewClusterMayHave() throws IOException {
+        var longest = "a".repeat(57);
+        shell.found(longest);
+        try (var cluster = shell.environment().app().clusters().open(longest)) {
+            var spec = cluster.spec();
+            cluster.write(
+                    new LocalClusterSpec(
+                                    FreePorts.of(shell.home()),
+                                    LocalClusterSpec.portsOf(List.of(spec)))
+                            .withMoreLocalHosts(spec, 1, shell.home().resolve("data"))
+                            .withMembers(2));
+        }
+
+        var written = shell.type("dr", "runbook", "-c", longest).out();
+
+        assertThat(RESTORED.matcher(written).results())
+                .hasSize(7)
+                .allSatisfy(restored -> {
+                    assertThatCode(() -> DnsLabel.ofNewCluster(restored.group(1)))
+                            .doesNotThrowAnyException();
+                    assertThat(restored.group(2)).isEqualTo("1");
+                });
+    }
+}

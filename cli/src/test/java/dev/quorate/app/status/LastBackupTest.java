@@ -1,0 +1,125 @@
+package dev.quorate.app.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.backup.format.BackupId;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.verify.HighWatermark.Archived;
+import dev.quorate.backup.verify.HighWatermark.Elsewhere;
+import dev.quorate.cli.Shell;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.value.StoreAddress;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Optional;
+
+/// What this manager remembers of its archive, by which it notices that a store was set back.
+class LastBackupTest {
+    private static final Archived ARCHIVED = new Archived(new LineageId("00000000000000c1-aa"), 41);
+    private static final BackupId BACKUP = new BackupId(Instant.parse("2026-01-02T12:00:00Z"), 40);
+
+    @TempDir private Path directory;
+    private Cluster cluster;
+
+    @BeforeEach
+    void open() throws IOException {
+        var shell = new Shell(directory.resolve("home"));
+        shell.found("dev");
+        cluster = shell.environment().app().clusters().open("dev");
+    }
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    private void write(String folder, String name, String content) throws IOException {
+        var place = Files.createDirectories(cluster.state().directory().resolve(folder));
+        Files.writeString(place.resolve(name), content);
+    }
+
+    /// Both went into this store.
+    private void remember(StoreAddress store) throws IOException {
+        write(
+                "spool",
+                "archived.json",
+                """
+                {"format": 1, "lineage": "%s", "revision": %d, "store": "%s"}
+                """
+                        .formatted(ARCHIVED.lineage(), ARCHIVED.revision(), store.identity()));
+        write(
+                "records",
+                "last-backup.json",
+                """
+                {"format": 1, "id": "%s", "revision": 40, "takenAt": "%s", "storedBytes": 4096,
+                 "location": "%s/dev/", "store": "%s"}
+                """
+                        .formatted(BACKUP, BACKUP.takenAt(), store, store.identity()));
+    }
+
+    private void expectKnown(StoreAddress store) throws IOException {
+        var highest = LastBackup.highest(cluster, store);
+        assertThat(highest.archived()).contains(ARCHIVED);
+        assertThat(highest.backup()).contains(BACKUP);
+    }
+
+    private void expectUnknown(StoreAddress store) throws IOException {
+        var highest = LastBackup.highest(cluster, store);
+        assertThat(highest.archived()).isEmpty();
+        assertThat(highest.backup()).isEmpty();
+    }
+
+    @Test
+    void aStoreNeedNotHaveWhatWentIntoAnother() throws IOException {
+        var used = new StoreAddress.Directory(directory.resolve("used"));
+
+        remember(used);
+
+        expectKnown(used);
+        assertThat(LastBackup.highest(cluster, used).elsewhere()).isEmpty();
+        var next = new StoreAddress.Directory(directory.resolve("next"));
+        expectUnknown(next);
+        // It may be a copy that is to have all of it.
+        assertThat(LastBackup.highest(cluster, next).elsewhere())
+                .contains(new Elsewhere(used.identity(), ARCHIVED));
+    }
+
+    @Test
+    void aBucketOfTheSameNameOnAnotherServerIsAnotherStore() throws IOException {
+        var used = bucketAt("https://one.example.com");
+
+        remember(used);
+
+        expectKnown(used);
+        expectUnknown(bucketAt("https://two.example.com"));
+    }
+
+    private static StoreAddress bucketAt(String server) {
+        return StoreAddress.parse(
+                "s3://backups",
+                StoreAddress.Options.parse(
+                        Optional.of(server), Optional.empty(), true, Optional.empty()));
+    }
+
+    /// Which is no reason to overlook anything.
+    @Test
+    void whatAnOlderProgramRememberedMayBeOfAnyStore() throws IOException {
+        write(
+                "spool",
+                "archived.json",
+                """
+                {"format": 1, "lineage": "00000000000000c1-aa", "revision": 41}
+                """);
+
+        var next = new StoreAddress.Directory(directory.resolve("next"));
+        assertThat(LastBackup.highest(cluster, next).archived()).contains(ARCHIVED);
+    }
+}

@@ -1,0 +1,64 @@
+package dev.quorate.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.Failure;
+import dev.quorate.app.Errors;
+import dev.quorate.cli.command.AfterOutputException;
+import dev.quorate.cli.option.OutputOptions;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
+import java.nio.file.AccessDeniedException;
+
+/// What a person is told of an exception that nobody has translated.
+class ErrorHandlerTest {
+    @Test
+    void aFolderThatMayNotBeListedIsNamedAndIsNoInternalError() {
+        var denied = new AccessDeniedException("/store/dev/snapshots");
+
+        var told = Errors.explain(new UncheckedIOException(denied));
+
+        assertThat(told.failure()).isEqualTo(Failure.HOST_ACCESS);
+        assertThat(told.problem()).isEqualTo("no permission for /store/dev/snapshots");
+    }
+
+    @Command
+    private static final class Asked {
+        @Mixin private OutputOptions output;
+    }
+
+    /// Programs read one document.
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aFailureFollowsNoDocumentAsAnother(boolean printed) {
+        var out = new StringWriter();
+        var err = new StringWriter();
+        var line =
+                new CommandLine(new Asked())
+                        .setOut(new PrintWriter(out))
+                        .setErr(new PrintWriter(err));
+        var problem = new IOException("the disk is full");
+
+        var exit =
+                new ErrorHandler()
+                        .handleExecutionException(
+                                printed ? new AfterOutputException(problem) : problem,
+                                line,
+                                line.parseArgs("-o", "JSON"));
+
+        assertThat(exit).isEqualTo(Failure.HOST_ACCESS.exitCode());
+        assertThat(err.toString()).startsWith("error: the disk is full");
+        assertThat(out.toString().isEmpty()).isEqualTo(printed);
+    }
+}

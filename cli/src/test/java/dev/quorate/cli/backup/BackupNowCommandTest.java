@@ -1,0 +1,39 @@
+package dev.quorate.cli.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.cli.Shell;
+import dev.quorate.manager.state.LockManager.Role;
+
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.nio.file.Path;
+
+/// What is said before a database leaves this machine.
+class BackupNowCommandTest {
+    @TempDir Path directory;
+
+    @ParameterizedTest
+    @CsvSource({
+        "http://minio.example.com:9000, true",
+        "https://minio.example.com:9000, false",
+        "http://127.0.0.1:9000, false"
+    })
+    void warnsWhenOthersCanReadTheBackupOnItsWay(String endpoint, boolean warns)
+            throws IOException {
+        var shell = new Shell(directory.resolve("home"));
+        shell.found("dev");
+        var store = "--store s3://backups/dev --s3-region eu-1 --s3-endpoint " + endpoint;
+        try (var cluster = shell.environment().app().clusters().open("dev");
+                // With it nothing is sent.
+                var _ = cluster.lock(Role.BACKUP, "backup now", "somebody")) {
+            var run = shell.type(("backup now -c dev " + store).split(" "));
+
+            assertThat(run.exit()).as(run.err()).isEqualTo(9);
+            assertThat(run.err().contains("unencrypted by http")).isEqualTo(warns);
+        }
+    }
+}

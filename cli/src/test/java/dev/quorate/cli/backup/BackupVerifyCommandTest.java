@@ -1,0 +1,79 @@
+package dev.quorate.cli.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.segment.ActiveSegment;
+import dev.quorate.backup.log.segment.LogPosition;
+import dev.quorate.cli.Shell;
+import dev.quorate.manager.etcd.WatchClient.AuthState;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+
+/// What a look at a store takes from this machine's records, and leaves in them.
+class BackupVerifyCommandTest {
+    @TempDir private Path directory;
+    private Shell shell;
+
+    @BeforeEach
+    void archiveOneChange() throws Exception {
+        shell = new Shell(directory.resolve("home"));
+        shell.found("dev");
+        var start = LogPosition.start(new LineageId("00000000000000c1-aa"), 1);
+        var app = shell.environment().app();
+        try (var cluster = app.clusters().open("dev");
+                var opened = ClusterStore.open(app.stateDirectory(), cluster);
+                var tail = ActiveSegment.open(directory.resolve("tail"), start)) {
+            tail.begin(2);
+            tail.event(false, new byte[] {1});
+            tail.end(Instant.EPOCH, Instant.EPOCH);
+            var around = new ActiveSegment.Surroundings(AuthState.UNKNOWN, List.of());
+            var sealed = tail.seal(directory, around, cluster.pki().signer());
+            opened.log(cluster).publish(sealed);
+        }
+    }
+
+    private String look() {
+        var look = shell.type("backup", "verify", "--share", "50%", "-c", "dev");
+        assertThat(look.exit()).as(look.err()).isZero();
+        assertThat(look.out()).contains("1 segments");
+        return look.err();
+    }
+
+    @Test
+    void inTheHomeOfANewerQuorateItIsNothing() throws Exception {
+        var turn = directory.resolve("home/clusters/dev/records/verified-segment");
+        var identity = directory.resolve("home/home.json");
+        var own = Files.readString(identity);
+        Files.writeString(identity, "{\"format\": 2, \"managerUid\": \"x\"}");
+
+        assertThat(look()).contains("told and not kept");
+        assertThat(turn).doesNotExist();
+
+        Files.writeString(identity, own);
+        assertThat(look()).doesNotContain("not kept");
+        assertThat(turn).exists();
+    }
+
+    @Test
+    void saysWhichRevisionsWaitForTheirSnapshot() throws Exception {
+        var spool = Files.createDirectories(directory.resolve("home/clusters/dev/spool"));
+        assertThat(look()).doesNotContain("cannot be brought back");
+
+        Files.writeString(spool.resolve("late-base"), "00000000000000c1-aa\n1\n1\ncompacted\n");
+
+        assertThat(look())
+                .contains(
+                        "revisions 2 to 2 of lineage 00000000000000c1-aa cannot be brought back"
+                                + " yet",
+                        "quorate backup archive status -c dev");
+    }
+}

@@ -1,0 +1,82 @@
+package dev.quorate.cli.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.restore.DrillServiceTest;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.VerificationEvidence;
+import dev.quorate.backup.catalog.VerificationEvidence.Drilled;
+import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
+import dev.quorate.backup.catalog.VerificationRecord;
+import dev.quorate.backup.format.SignatureStatus;
+import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.cli.Shell;
+import dev.quorate.manager.spec.value.MemberId;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/// What is proven of a backup, when, and on what that rests.
+class BackupViewTest {
+    private static final Instant SPRING = Instant.parse("2026-03-01T00:00:00Z");
+    private static final Instant SUMMER = Instant.parse("2026-07-01T00:00:00Z");
+
+    @TempDir private Path directory;
+
+    private static VerificationRecord proof(
+            VerificationLevel level, Optional<VerificationEvidence> evidence, Instant at) {
+        var of = DrillServiceTest.BASE;
+        return new VerificationRecord(
+                of.id(), of.lineage(), of.stored(), level, Optional.empty(), evidence, "test", at);
+    }
+
+    private void expect(
+            VerificationLevel level, VerificationEvidence evidence, String line, String field)
+            throws IOException {
+        var backup =
+                new Backup(
+                        DrillServiceTest.BASE,
+                        new SignatureStatus.Unsigned(),
+                        List.of(
+                                proof(level, Optional.of(evidence), SPRING),
+                                proof(VerificationLevel.STRUCTURE, Optional.empty(), SUMMER)),
+                        false,
+                        true);
+        var app = new Shell(directory.resolve("home")).environment().app();
+        try (var cluster = app.clusters().open("dev");
+                var scope = BackupScope.own(app.stateDirectory(), cluster)) {
+            var view = new BackupView(backup, scope);
+
+            assertThat(view.lines())
+                    .contains(
+                            "Verified  %s   2026-03-01T00:00:00Z".formatted(level.text()),
+                            "Evidence  " + line);
+            assertThat(view.document().line())
+                    .contains("\"at\":\"2026-03-01T00:00:00Z\"", "\"evidence\":{", field);
+        }
+    }
+
+    @Test
+    void aLaterLookThatWasLessCloseMakesItNoNewer() throws IOException {
+        new Shell(directory.resolve("home")).found("dev");
+
+        expect(
+                VerificationLevel.RESTORED,
+                new Drilled("3.6.16", 110, 7, 3_900),
+                "restored at revision 110 with etcd 3.6.16, 7 keys compared, serving after 3.90s",
+                "\"keys\":7");
+        expect(
+                VerificationLevel.HASHKV,
+                new Sampled(List.of(new MemberId(10), new MemberId(11)), 100, -1, SPRING),
+                "the HashKV of %s and %s at revision 100, asked 2026-03-01T00:00:00Z"
+                        .formatted(new MemberId(10), new MemberId(11)),
+                "\"members\":[");
+    }
+}

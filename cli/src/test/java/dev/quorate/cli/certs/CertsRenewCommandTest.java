@@ -1,0 +1,334 @@
+package dev.quorate.cli.certs;
+
+import static dev.quorate.cli.command.CertifiedMember.MEMBER;
+import static dev.quorate.cli.command.CertifiedMember.serial;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.quorate.OperatorException;
+import dev.quorate.app.certs.AutomaticRenewal;
+import dev.quorate.certs.ClusterPki;
+import dev.quorate.certs.MemberFiles;
+import dev.quorate.cli.Main;
+import dev.quorate.cli.Shell;
+import dev.quorate.cli.command.CertifiedMember;
+import dev.quorate.cli.command.Environment;
+import dev.quorate.manager.apply.StepExecutor;
+import dev.quorate.manager.state.LockManager.Role;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.Reader;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/// Certificates are renewed, by command and by the daemon.
+class CertsRenewCommandTest {
+    @TempDir Path directory;
+
+    private CertifiedMember member;
+    private Shell shell;
+    private MemberFiles files;
+
+    @BeforeEach
+    void oneMember() throws IOException {
+        member = CertifiedMember.in(directory.resolve("home"));
+        shell = member.shell();
+        files = member.files();
+    }
+
+    @Test
+    void renewsNothingThatIsNotDue() throws IOException {
+        var before = serial(files.server().read());
+
+        var renewal = shell.type("certs", "renew", "-c", "dev", "--yes");
+
+        assertThat(renewal.exit()).isZero();
+        assertThat(renewal.out()).contains("Nothing to do");
+        assertThat(serial(files.server().read())).isEqualTo(before);
+    }
+
+    @Test
+    void renewsAllAndProvesThatTheNewOnesAreServed() throws IOException {
+        var before = serial(files.server().read());
+        try (var _ = member.client(files.server()::read);
+                var _ = member.peer(files.peer()::read)) {
+            var renewal = shell.type("certs", "renew", "-c", "dev", "--all", "--yes", "-o", "json");
+
+            assertThat(renewal.exit()).as(renewal.err()).isZero();
+            assertThat(renewal.out())
+                    .contains(
+                            "renew both certificates of dev-1",
+                            "renew the manager's own client certificate",
+                            "\"result\" : \"done\"");
+            assertThat(serial(files.server().read())).isNotEqualTo(before);
+            assertThat(shell.type("certs", "status", "--deadline", "60s", "-c", "dev").exit())
+                    .isZero();
+        }
+    }
+
+    @Test
+    void theHistoryTellsWhatWasRenewedWhyAndByWhom() throws IOException {
+        try (var _ = member.client(files.server()::read);
+                var _ = member.peer(files.peer()::read)) {
+            shell.type("certs", "renew", "-c", "dev", "--all", "--yes");
+        }
+
+        var table = shell.type("cluster", "history", "-c", "dev").out();
+        var steps = shell.type("cluster", "history", "-c", "dev", "--steps").out();
+        var document = shell.type("cluster", "history", "-c", "dev", "-o", "json").out();
+
+        assertThat(table).containsPattern("certs renew -c dev --all +\\S+ +2 +done");
+        assertThat(steps)
+                .containsPattern("INTENT +renew both certificates of dev-1: .*asked")
+                .containsPattern("DONE +renew both certificates of dev-1: proven")
+                .contains("renew the manager's own client certificate");
+        assertThat(document)
+                .contains(
+                        "\"kind\" : \"renew\"",
+                        "\"person\" : \""
+                                + dev.quorate.app.Caller.of(shell.environment().variables()).user(),
+                        "\"closed\" : true");
+    }
+
+    @Test
+    void aRenewalThatWasKilledIsClosedByTheNext() throws IOException {
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            cluster.state()
+                    .journal()
+                    .beginUnplanned("renew", "ann", "certs renew -c dev", 1, Instant.now());
+        }
+        assertThat(shell.type("ops", "list", "--all").out()).contains("INTERRUPTED");
+
+        shell.type("certs", "renew", "-c", "dev", "--all", "--yes");
+
+        assertThat(shell.type("ops", "list", "--all").out())
+                .contains("ann")
+                .doesNotContain("INTERRUPTED");
+    }
+
+    @Test
+    void theHistoryTellsOfARenewalThatIsNotProven() {
+        shell.type("certs", "renew", "-c", "dev", "--all", "--yes");
+
+        assertThat(shell.type("cluster", "history", "-c", "dev", "--steps").out())
+                .contains("done, not all proven", "nothing listens on the peer port of dev-1");
+    }
+
+    @Test
+    void saysWhenThereIsNoProofBecauseTheMemberDoesNotRun() {
+        var renewal = shell.type("certs", "renew", "-c", "dev", "--all", "--yes");
+
+        assertThat(renewal.exit()).isEqualTo(3);
+        assertThat(renewal.err()).contains("not proven: nothing listens on the peer port of dev-1");
+    }
+
+    @Test
+    void aDryRunRenewsNothing() throws IOException {
+        var before = serial(files.server().read());
+
+        var renewal = shell.type("certs", "renew", "-c", "dev", "--all", "--dry-run");
+
+        assertThat(renewal.exit()).isZero();
+        assertThat(renewal.out()).contains("Nothing was changed.");
+        assertThat(serial(files.server().read())).isEqualTo(before);
+    }
+
+    @Test
+    void renewingNeedsAYes() throws IOException {
+        var before = serial(files.server().read());
+
+        var renewal = shell.type("certs", "renew", "-c", "dev", "--all");
+
+        assertThat(renewal.exit()).isEqualTo(7);
+        assertThat(renewal.err()).contains("--yes");
+        assertThat(serial(files.server().read())).isEqualTo(before);
+    }
+
+    @Test
+    void renewingAMemberThatIsNoneIsNotFound() {
+        var renewal = shell.type("certs", "renew", "-c", "dev", "--member", "dev-9", "--yes");
+
+        assertThat(renewal.exit()).isEqualTo(5);
+    }
+
+    @Test
+    void theDaemonRenewsWhatIsDue() throws Exception {
+        issueWhatIsDue();
+        var before = serial(files.server().read());
+        try (var _ = member.client(files.server()::read);
+                var _ = member.peer(files.peer()::read)) {
+            renewUnasked();
+        }
+
+        assertThat(serial(files.server().read())).isNotEqualTo(before);
+        assertThat(shell.type("cluster", "history", "-c", "dev").out())
+                .containsPattern("certs renew -c dev --member dev-1 +daemon +1 +done")
+                .containsPattern("certs renew -c dev +daemon +1 +done");
+    }
+
+    @Test
+    void theDaemonRenewsNothingOfAMemberInMaintenance() throws Exception {
+        issueWhatIsDue();
+        var before = serial(files.server().read());
+
+        maintain("--for", "2h");
+        renewUnasked();
+        assertThat(serial(files.server().read())).isEqualTo(before);
+
+        maintain("--end");
+        renewUnasked();
+        assertThat(serial(files.server().read())).isNotEqualTo(before);
+    }
+
+    private void maintain(String... options) {
+        var told =
+                Stream.concat(
+                        Stream.of("member", "maintenance", MEMBER, "-c", "dev", "--yes"),
+                        Stream.of(options));
+        assertThat(shell.type(told.toArray(String[]::new)).exit()).isZero();
+    }
+
+    @Test
+    void theDaemonRenewsNothingWhileAMemberDoesNotServeWhatWasRenewedBefore() throws Exception {
+        issueWhatIsDue();
+        var earlier = files.server().read();
+        member.issueAnew();
+        try (var _ = member.client(() -> earlier);
+                var _ = member.peer(files.peer()::read)) {
+            assertThatThrownBy(this::renewUnasked)
+                    .isInstanceOf(OperatorException.class)
+                    .hasMessageContaining("client port of dev-1");
+        }
+
+        assertThat(shell.type("cluster", "history", "-c", "dev").out()).doesNotContain("daemon");
+    }
+
+    /// Their authorities are an hour old, and less than a third of an hour is left.
+    private void issueWhatIsDue() throws IOException {
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            var then = Instant.now().minus(Duration.ofMinutes(50));
+            var validity = Duration.ofMinutes(69);
+            cluster.pki()
+                    .issueMember(
+                            MEMBER, StepExecutor.certificateNames(member.host()), validity, then);
+            cluster.pki().issueClient(ClusterPki.OWN_CLIENT, validity, then);
+        }
+    }
+
+    private void renewUnasked() throws IOException, InterruptedException {
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            new AutomaticRenewal(InstantSource.system()).renew(cluster);
+        }
+    }
+
+    @Test
+    void renewingWaitsForNobodyElsesOperation() throws IOException {
+        try (var cluster = shell.environment().app().clusters().open("dev");
+                var _ = cluster.lock(Role.OPERATION, "member replace dev-1", "somebody")) {
+            var renewal = shell.type("certs", "renew", "-c", "dev", "--all", "--yes");
+
+            assertThat(renewal.exit()).isEqualTo(9);
+            assertThat(renewal.err()).contains("member replace dev-1 by somebody");
+        }
+    }
+
+    /// As for a renewal by cron: most weeks there is nothing to do.
+    @Test
+    void whereNothingIsDueNobodyElsesOperationMatters() throws IOException {
+        try (var cluster = shell.environment().app().clusters().open("dev");
+                var _ = cluster.lock(Role.OPERATION, "member replace dev-1", "somebody")) {
+            var renewal = shell.type("certs", "renew", "-c", "dev", "--yes");
+
+            assertThat(renewal.exit()).as(renewal.err()).isZero();
+            assertThat(renewal.out()).contains("Nothing to do");
+        }
+    }
+
+    /// What each of them finds once it is its turn does not matter here.
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "certs renew --all --yes",
+                "certs issue app",
+                "member quarantine purge local-1 aside-20260101T120000Z-removed --yes"
+            })
+    void waitsForSomebodyElsesOperationWhenToldTo(String line) throws Exception {
+        assertThat(behind(() -> {}, line).err()).doesNotContain("has held the cluster");
+    }
+
+    @Test
+    void whoeverIsRemovedWhileItWaitsIsNoMember() throws Exception {
+        var renewal = behind(this::removeMember, "certs renew --member dev-1 --all --yes");
+
+        assertThat(renewal.exit()).as(renewal.err()).isEqualTo(5);
+        assertThat(files.server().exists()).isFalse();
+    }
+
+    @Test
+    void whoeverIsRemovedWhileAPersonIsAskedGetsNoCertificates() {
+        var answers =
+                new BufferedReader(Reader.nullReader()) {
+                    @Override
+                    public String readLine() throws IOException {
+                        removeMember();
+                        return "y";
+                    }
+                };
+        var environment =
+                new Environment(shell.environment().variables(), true, answers, shell.clock());
+        var said = new StringWriter();
+        var line = new String[] {"certs", "renew", "--all", "-c", "dev"};
+
+        var exit =
+                Main.commandLine(environment, line)
+                        .setOut(new PrintWriter(said, true))
+                        .setErr(new PrintWriter(said, true))
+                        .execute(line);
+
+        assertThat(exit).as(said.toString()).isZero();
+        assertThat(said.toString()).contains("dev-1 is gone");
+        assertThat(files.server().exists()).isFalse();
+    }
+
+    private void removeMember() throws IOException {
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            cluster.hosts().quarantine(member.host(), "removed");
+            cluster.pki().forgetMember(MEMBER);
+        }
+    }
+
+    private interface Operation {
+        void run() throws IOException;
+    }
+
+    /// What comes of a command that waits for the operation of somebody else.
+    private Shell.Result behind(Operation operation, String line) throws Exception {
+        var ended = new CompletableFuture<Shell.Result>();
+        var arguments = (line + " -c dev --wait").split(" ");
+        var command = new Thread(() -> ended.complete(shell.type(arguments)));
+        try (var cluster = shell.environment().app().clusters().open("dev");
+                var _ = cluster.lock(Role.OPERATION, "member replace dev-1", "somebody")) {
+            command.start();
+            while (command.isAlive() && command.getState() != Thread.State.TIMED_WAITING) {
+                Thread.onSpinWait();
+            }
+            operation.run();
+        }
+        return ended.get(60, TimeUnit.SECONDS);
+    }
+}

@@ -1,0 +1,38 @@
+package dev.quorate.cli.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.cli.EtcdCommandsTest;
+import dev.quorate.cli.Shell;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.ClusterRecord.State;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/// The end of a cluster whose restore was killed before any member had its data.
+class ClusterDestroyCommandTest {
+    @TempDir Path directory;
+
+    @Test
+    void whatWasHalfDoneGoesWithIt() throws IOException {
+        var shell = new Shell(directory.resolve("home"));
+        var version = EtcdVersion.DEFAULT.toString();
+        var release = EtcdCommandsTest.release(directory, version).toString();
+        assertThat(shell.type("etcd", "install", version, "--from", release).exit()).isZero();
+        shell.found("dev");
+        var home = shell.environment().app().stateDirectory().cluster("dev").orElseThrow();
+        home.write(home.record().in(State.BOOTSTRAPPING));
+        var half = Files.createDirectories(shell.home().resolve("data/.dev-1.restoring/member"));
+
+        var destroyed = shell.type("cluster", "destroy", "dev", "--confirm", "dev");
+
+        assertThat(destroyed.exit()).as(destroyed.err()).isZero();
+        assertThat(half.getParent()).doesNotExist();
+        assertThat(home.record().state()).isEqualTo(State.DESTROYED);
+    }
+}

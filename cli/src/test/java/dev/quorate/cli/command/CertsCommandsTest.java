@@ -1,0 +1,212 @@
+package dev.quorate.cli.command;
+
+import static dev.quorate.cli.command.CertifiedMember.MEMBER;
+import static dev.quorate.cli.command.CertifiedMember.serial;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.certs.KeyPairDirectory;
+import dev.quorate.certs.MemberFiles;
+import dev.quorate.certs.TlsCredentials;
+import dev.quorate.cli.Shell;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.concurrent.BrokenBarrierException;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/// Certificates are looked at and issued by command.
+class CertsCommandsTest {
+    @TempDir Path directory;
+
+    private CertifiedMember member;
+    private Shell shell;
+    private MemberFiles files;
+
+    @BeforeEach
+    void oneMember() throws IOException {
+        member = CertifiedMember.in(directory.resolve("home"));
+        shell = member.shell();
+        files = member.files();
+    }
+
+    private Shell later(Duration duration) {
+        return new Shell(shell.home(), InstantSource.offset(InstantSource.system(), duration));
+    }
+
+    @Test
+    void allIsWellWhenWhatIsOnDiskIsServed() throws IOException {
+        try (var _ = member.client(files.server()::read);
+                var _ = member.peer(files.peer()::read)) {
+            var status = shell.type("certs", "status", "--deadline", "60s", "-c", "dev");
+
+            assertThat(status.exit()).as(status.err()).isZero();
+            assertThat(status.out()).contains("KIND", "SERVED");
+            assertThat(row(status.out(), "peer ")).contains(MEMBER, "same");
+            assertThat(row(status.out(), "server")).contains(MEMBER, "same");
+            assertThat(row(status.out(), "client")).contains("quorate");
+            assertThat(status.out().lines())
+                    .allSatisfy(line -> assertThat(line).hasSizeLessThan(121));
+        }
+    }
+
+    @Test
+    void warnsOfAListenerThatServesAnEarlierCertificate() throws IOException {
+        var earlier = files.server().read();
+        member.issueAnew();
+        try (var _ = member.client(() -> earlier);
+                var _ = member.peer(files.peer()::read)) {
+            var status =
+                    shell.type("certs", "status", "--deadline", "60s", "-c", "dev", "-o", "json");
+
+            assertThat(status.exit()).isEqualTo(3);
+            assertThat(status.out()).contains("\"match\" : \"OTHER\"", serial(earlier));
+            var ends = earlier.certificate().getNotAfter().toInstant();
+            assertThat(status.out()).contains("\"notAfter\" : \"" + ends);
+            assertThat(status.err())
+                    .contains("still serves serial " + serial(earlier) + ", which ends on " + ends);
+        }
+    }
+
+    @Test
+    void warnsOfAMemberThatDoesNotAnswer() {
+        var status = shell.type("certs", "status", "--deadline", "60s", "-c", "dev");
+
+        assertThat(status.exit()).isEqualTo(3);
+        assertThat(status.out()).contains("no answer");
+    }
+
+    @Test
+    void warnsOfWhatIsDueAndCallsWhatHasExpiredCritical() throws IOException {
+        try (var _ = member.client(files.server()::read);
+                var _ = member.peer(files.peer()::read)) {
+            var due =
+                    later(Duration.ofDays(75))
+                            .type("certs", "status", "--deadline", "60s", "-c", "dev");
+            var expired =
+                    later(Duration.ofDays(91))
+                            .type("certs", "status", "--deadline", "60s", "-c", "dev");
+
+            assertThat(due.exit()).isEqualTo(3);
+            assertThat(due.err())
+                    .contains(
+                            "dev-1 server is due; quorate certs renew -c dev --member dev-1",
+                            "quorate client is due; quorate certs renew -c dev");
+            assertThat(expired.exit()).isEqualTo(4);
+            assertThat(expired.out()).contains("expired");
+        }
+    }
+
+    @Test
+    void whoseCertificatesHaveExpiredRenewsThemBeforeAllElse() throws IOException {
+        var app = shell.environment().app();
+        try (var cluster = app.clusters().open("dev")) {
+            cluster.pki().issueClient("app", Duration.ofDays(1), Instant.now());
+        }
+
+        var ofAnApplication = later(Duration.ofDays(2)).type("cluster", "status", "-c", "dev");
+        var ofTheMember = later(Duration.ofDays(91)).type("cluster", "status", "-c", "dev");
+
+        assertThat(ofAnApplication.err()).contains("next:  ").doesNotContain("certs renew");
+        assertThat(ofTheMember.err()).contains("next:  quorate certs renew -c dev");
+    }
+
+    @Test
+    void anUnusableFileIsCriticalAndNamed() throws IOException {
+        Files.writeString(files.server().keyFile(), "nothing");
+
+        var status = shell.type("certs", "status", "--deadline", "60s", "-c", "dev");
+
+        assertThat(status.exit()).isEqualTo(4);
+        assertThat(status.out()).contains("unusable");
+        assertThat(status.err()).contains("key.pem");
+    }
+
+    @Test
+    void asksAllListenersAtOnce() throws IOException {
+        var both = new CyclicBarrier(2);
+        try (var _ = member.client(() -> whenBothWereAsked(both, files.server()));
+                var _ = member.peer(() -> whenBothWereAsked(both, files.peer()))) {
+            var status = shell.type("certs", "status", "--deadline", "20s", "-c", "dev");
+
+            assertThat(status.exit()).as(status.err()).isZero();
+        }
+    }
+
+    private static TlsCredentials whenBothWereAsked(CyclicBarrier both, KeyPairDirectory pair)
+            throws IOException {
+        try {
+            both.await(20, TimeUnit.SECONDS);
+        } catch (InterruptedException | BrokenBarrierException | TimeoutException alone) {
+            throw new IOException("the other listener was not asked meanwhile", alone);
+        }
+        return pair.read();
+    }
+
+    @Test
+    void issuesACertificateForSomebodyElse() throws IOException {
+        var out = directory.resolve("app");
+
+        var issued = shell.type("certs", "issue", "app", "-c", "dev", "--out", out.toString());
+
+        assertThat(issued.exit()).as(issued.err()).isZero();
+        assertThat(issued.out())
+                .contains(out.resolve("ca.pem").toString(), out.resolve("key.pem").toString());
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(out)))
+                .isEqualTo("rwx------");
+        assertThat(
+                        PosixFilePermissions.toString(
+                                Files.getPosixFilePermissions(out.resolve("key.pem"))))
+                .isEqualTo("rw-------");
+        assertThat(
+                        row(
+                                shell.type("certs", "status", "--deadline", "60s", "-c", "dev")
+                                        .out(),
+                                "client  app"))
+                .isNotEmpty();
+    }
+
+    @Test
+    void issuingNeverOverwritesAFile() throws IOException {
+        var out = Files.createDirectory(directory.resolve("app"));
+        Files.writeString(out.resolve("key.pem"), "precious");
+
+        var issued = shell.type("certs", "issue", "app", "-c", "dev", "--out", out.toString());
+
+        assertThat(issued.exit()).isEqualTo(2);
+        assertThat(out.resolve("key.pem")).hasContent("precious");
+        assertThat(out.resolve("cert.pem")).doesNotExist();
+        assertThat(shell.type("certs", "status", "--deadline", "60s", "-c", "dev").out())
+                .doesNotContain(" app ");
+    }
+
+    @Test
+    void nobodyElseIsGivenTheManagersOwnName() {
+        var issued = shell.type("certs", "issue", "quorate", "-c", "dev");
+
+        assertThat(issued.exit()).isEqualTo(2);
+        assertThat(issued.err()).contains("the manager's own");
+    }
+
+    @Test
+    void aNameThatCannotBeAFileNameIsRefused() {
+        var issued = shell.type("certs", "issue", "../app", "-c", "dev");
+
+        assertThat(issued.exit()).isEqualTo(2);
+    }
+
+    private static String row(String table, String beginning) {
+        return table.lines().filter(line -> line.startsWith(beginning)).findFirst().orElse("");
+    }
+}

@@ -1,0 +1,44 @@
+package dev.quorate.cli.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.Text;
+import dev.quorate.cli.Shell;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.state.Journal;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+
+class ClusterHistoryTest {
+    private static final String COMMAND = "member stop dev-1 dev-2 dev-3 -c dev " + "x".repeat(40);
+    private static final String RESULT = "refused: to stop dev-1 would leave " + "y".repeat(40);
+
+    @TempDir Path directory;
+
+    @Test
+    void aTableFitsAWindowAndAWideOneHasAll() throws IOException {
+        var shell = new Shell(directory.resolve("home"));
+        shell.found("dev");
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            var now = Instant.now();
+            var intent = new Intent.Reconcile();
+            cluster.state()
+                    .journal()
+                    .begin(Journal.id(intent, now), intent, "a".repeat(32), COMMAND, 1, now)
+                    .close(RESULT, now);
+        }
+
+        var table = shell.type("cluster", "history", "dev").out();
+        var wide = shell.type("cluster", "history", "dev", "-o", "wide").out();
+
+        assertThat(table).contains("member stop dev-1", "refused: to stop dev-1");
+        assertThat(table.lines())
+                .allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(Text.COLUMNS_MAX));
+        assertThat(wide).contains(COMMAND, RESULT);
+    }
+}

@@ -1,0 +1,360 @@
+package dev.quorate.cli.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.cli.Main;
+import dev.quorate.cli.Shell;
+import dev.quorate.cli.startup.TrainingCluster;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.local.FreePorts;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.Journal;
+import dev.quorate.manager.state.file.DurableFile;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.Reader;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/// What is decided before any member is touched. Stand-ins answer as members do.
+class MemberCommandsTest {
+    private static final String NAME = TrainingCluster.NAME;
+
+    @TempDir Path directory;
+
+    private Shell shell;
+
+    @BeforeEach
+    void freshHome() {
+        shell = new Shell(directory.resolve("home"));
+    }
+
+    /// So many voters, all of them well.
+    private TrainingCluster serve(int voters) throws IOException {
+        var cluster = TrainingCluster.serve(shell.environment(), voters);
+        for (var host : spec().hosts()) {
+            var log = Files.createDirectories(host.dataDir().resolve("member").resolve("wal"));
+            Files.createFile(log.resolve("0000000000000000-0000000000000000.wal"));
+        }
+        return cluster;
+    }
+
+    private ClusterSpec spec() throws IOException {
+        try (var cluster = shell.environment().app().clusters().open(NAME)) {
+            return cluster.spec();
+        }
+    }
+
+    /// Stand-ins do not say how far they are: they would seem to have been set back.
+    private void forgetIndexes() throws IOException {
+        try (var cluster = shell.environment().app().clusters().open(NAME)) {
+            cluster.state().writeAppliedIndexes(Map.of());
+        }
+    }
+
+    private void write(ClusterSpec spec) {
+        try (var cluster = shell.environment().app().clusters().open(NAME)) {
+            cluster.write(spec);
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    @Test
+    void nobodyIsAddedToSevenVoters() throws IOException {
+        try (var _ = serve(7)) {
+            var before = spec();
+
+            var added = shell.type("member", "add", "-c", NAME, "--yes");
+
+            assertThat(added.exit()).as(added.err()).isEqualTo(6);
+            assertThat(added.err()).contains("has 7 voters, and 7 are the most");
+            assertThat(spec()).isEqualTo(before);
+        }
+    }
+
+    @Test
+    void nobodyIsCountedWhereNobodyAnswers() throws IOException {
+        serve(3).close();
+        var before = spec();
+
+        var added = shell.type("member", "add", "-c", NAME, "--yes");
+
+        assertThat(added.exit()).as(added.err()).isEqualTo(10);
+        assertThat(added.err()).contains("next:  quorate cluster status -c " + NAME);
+        assertThat(spec()).isEqualTo(before);
+    }
+
+    @Test
+    void whatServesUnprovenDataIsNotCalledWell() throws IOException {
+        try (var _ = serve(1)) {
+            try (var cluster = shell.environment().app().clusters().open(NAME)) {
+                cluster.state().write(cluster.record().in(State.BOOTSTRAPPING));
+            }
+
+            var status = shell.type("cluster", "status", NAME, "--deadline", "20s");
+
+            assertThat(status.exit()).as(status.out() + status.err()).isEqualTo(3);
+            assertThat(status.out()).contains("Health   HEALTHY");
+            assertThat(status.err()).contains("next:  go on with it: ");
+        }
+    }
+
+    @Test
+    void anAdditionThatWasInterruptedAtItsEndAddsNobodyElse() throws IOException {
+        try (var _ = serve(3)) {
+            var anew = shell.type("member", "add", "-c", NAME, "--dry-run");
+            assertThat(anew.out()).as(anew.err()).contains("steps would be taken");
+
+            try (var cluster = shell.environment().app().clusters().open(NAME)) {
+                beginAddition(cluster);
+            }
+            var again = shell.type("member", "add", "-c", NAME, "--dry-run");
+
+            assertThat(again.out()).as(again.err()).contains("Nothing to do: 3 voters serve");
+        }
+    }
+
+    private static Journal.Writer beginAddition(Cluster cluster) throws IOException {
+        var now = Instant.now();
+        var intent = new Intent.Reconcile();
+        return cluster.state()
+                .journal()
+                .begin(Journal.id(intent, now), intent, "ann", "member add -c " + NAME, 1, now);
+    }
+
+    private void endAdditionAsDaemon(String result, List<MemberId> voters) throws IOException {
+        try (var cluster = shell.environment().app().clusters().open(NAME)) {
+            beginAddition(cluster);
+            var journal = cluster.state().journal();
+            journal.resume(journal.open().orElseThrow(), 2, ClusterReconciler.PERSON)
+                    .close(result, voters, Instant.now());
+        }
+    }
+
+    /// Whoever ran out of time is told to type it again, and the daemon may be faster.
+    @Test
+    void anAdditionThatTheDaemonHasEndedAddsNobodyElse() throws IOException {
+        try (var _ = serve(3)) {
+            endAdditionAsDaemon("3 voters serve", List.of(new MemberId(1)));
+            var again = shell.type("member", "add", "-c", NAME, "--dry-run");
+            assertThat(again.out()).as(again.err()).contains("Nothing to do: 3 voters serve");
+            assertThat(again.err()).contains("for another one, type it again");
+
+            try (var cluster = shell.environment().app().clusters().open(NAME)) {
+                beginAddition(cluster).close("3 voters serve", Instant.now());
+            }
+            var another = shell.type("member", "add", "-c", NAME, "--dry-run");
+            assertThat(another.out()).as(another.err()).contains("steps would be taken");
+        }
+    }
+
+    /// What is missing is added now: whoever typed it once more would get one too many.
+    @Test
+    void anAdditionThatTheDaemonHasGivenUpIsNotCalledDone() throws IOException {
+        try (var _ = serve(3)) {
+            endAdditionAsDaemon("refused: no host is empty", List.of());
+
+            var again = shell.type("member", "add", "-c", NAME, "--dry-run");
+
+            assertThat(again.out()).as(again.err()).contains("Nothing to do: 3 voters serve");
+            assertThat(again.err()).doesNotContain("type it again");
+        }
+    }
+
+    /// As many hosts as members leave no place for the new one.
+    @Test
+    void aMemberThatServesGoesOnceItsSuccessorHasItsVote() throws IOException {
+        try (var _ = serve(1)) {
+            forgetIndexes();
+            var before = spec();
+            var line = "member replace local-1 -c " + NAME + " --dry-run";
+
+            var first = shell.type(line.split(" "));
+            assertThat(first.exit()).as(first.err()).isZero();
+            assertThat(first.err())
+                    .containsSubsequence("on local-2 as a learner", "its vote", "remove local-1");
+            assertThat(spec()).isEqualTo(before);
+
+            write(
+                    new LocalClusterSpec(
+                                    FreePorts.of(shell.home()),
+                                    LocalClusterSpec.portsOf(List.of(before)))
+                            .withMoreLocalHosts(before, 1, shell.home().resolve("data")));
+            var second = shell.type(line.split(" "));
+            assertThat(second.err()).contains("on local-2 as a learner").doesNotContain("local-3");
+        }
+    }
+
+    /// A directory that cannot be entered, and a port on which nobody answers.
+    private HostSpec withDeadDisk(HostSpec host) throws IOException {
+        DurableFile.deleteScratch(host.dataDir());
+        Files.writeString(host.dataDir(), "");
+        var closed =
+                FreePorts.of(shell.home())
+                        .choose(1, LocalClusterSpec.portsOf(List.of(spec())))
+                        .getFirst();
+        return new HostSpec(
+                host.name(),
+                host.address(),
+                host.zone(),
+                host.local(),
+                closed.client(),
+                host.peerPort(),
+                host.dataDir());
+    }
+
+    @Test
+    void whoeverIsOnADeadDiskIsReplacedElsewhere() throws IOException {
+        try (var _ = serve(3)) {
+            forgetIndexes();
+            var hosts = new ArrayList<>(spec().hosts());
+            hosts.set(2, withDeadDisk(hosts.get(2)));
+            write(spec().withHosts(hosts));
+
+            var plan = shell.type("member", "replace", "local-3", "-c", NAME, "--dry-run");
+
+            assertThat(plan.exit()).as(plan.err()).isZero();
+            assertThat(plan.err())
+                    .containsSubsequence("remove local-3", "on local-4 as a learner", "its vote");
+        }
+    }
+
+    @Test
+    void aDeadDiskIsNoPlaceForTheNextMember() throws IOException {
+        try (var _ = serve(3)) {
+            var before = spec();
+            var data = shell.home().resolve("data");
+            write(
+                    new LocalClusterSpec(
+                                    FreePorts.of(shell.home()),
+                                    LocalClusterSpec.portsOf(List.of(before)))
+                            .withMoreLocalHosts(before, 1, data));
+            Files.writeString(data.resolve("local-4"), "");
+
+            for (var command : List.of("member add", "cluster scale 5")) {
+                var plan = shell.type((command + " -c " + NAME + " --dry-run").split(" "));
+
+                assertThat(plan.err()).contains("on local-5 as a learner");
+            }
+        }
+    }
+
+    @Test
+    void aCommandIsKeptWithAllThatWasTyped() throws IOException {
+        try (var _ = serve(3)) {
+            for (var command :
+                    List.of(
+                            "member replace local-3 --with local-3 -c " + NAME,
+                            "cluster leader move local-2 -c " + NAME)) {
+                var plan = shell.type((command + " --dry-run").split(" "));
+
+                assertThat(plan.err()).contains("Plan: " + command + System.lineSeparator());
+            }
+        }
+    }
+
+    /// The daemon renews certificates by itself: after weeks of peace that is the last it did.
+    @Test
+    void aMemberIsReplacedAfterARenewalOfCertificates() throws IOException {
+        try (var _ = serve(3)) {
+            try (var cluster = shell.environment().app().clusters().open(NAME)) {
+                var now = Instant.now();
+                cluster.state()
+                        .journal()
+                        .beginUnplanned("renew", "daemon", "certs renew -c " + NAME, 1, now)
+                        .close("done", now);
+            }
+
+            var plan =
+                    shell.type(
+                            ("member replace local-3 --with local-3 -c " + NAME + " --dry-run")
+                                    .split(" "));
+
+            assertThat(plan.err()).contains("Plan: member replace local-3 ");
+        }
+    }
+
+    @Test
+    void aHostThatIsNamedIsNotSilentlyAnother() throws IOException {
+        try (var _ = serve(3)) {
+            for (var line :
+                    new String[] {
+                        "member add local-2 -c " + NAME,
+                        "member replace local-1 --with local-2 -c " + NAME
+                    }) {
+                var taken = shell.type((line + " --yes").split(" "));
+
+                assertThat(taken.exit()).as(taken.err()).isEqualTo(6);
+                assertThat(taken.err())
+                        .contains("host local-2 is not free: it holds member local-2 of cluster");
+            }
+            var unknown =
+                    shell.type("member", "replace", "local-1", "--with", "nowhere", "-c", NAME);
+
+            assertThat(unknown.exit()).isEqualTo(2);
+            assertThat(unknown.err()).contains("--with: no host 'nowhere'");
+        }
+    }
+
+    @Test
+    void membersThatRunWithOtherFlagsThanTheSpecificationSaysAreNamed() throws IOException {
+        try (var _ = serve(1)) {
+            var plan = shell.type("cluster", "plan", "-c", NAME);
+
+            assertThat(plan.exit()).as(plan.err()).isZero();
+            assertThat(plan.out()).contains("Nothing to do: 1 voters serve");
+            assertThat(plan.err())
+                    .contains(
+                            "warning: local-1 runs with its old flags: ",
+                            "--quota-backend-bytes=",
+                            "next:  quorate member restart -c " + NAME);
+        }
+    }
+
+    @Test
+    void whatWasChangedWhileAPersonWasAskedIsNotUndone() throws IOException {
+        try (var _ = serve(3)) {
+            var changed = spec().withMembers(2);
+            var answers =
+                    new BufferedReader(Reader.nullReader()) {
+                        @Override
+                        public String readLine() {
+                            write(changed);
+                            return "y";
+                        }
+                    };
+            var environment =
+                    new Environment(shell.environment().variables(), true, answers, shell.clock());
+            var err = new StringWriter();
+            var line = new String[] {"cluster", "scale", "1", "-c", NAME};
+
+            var exit =
+                    Main.commandLine(environment, line)
+                            .setErr(new PrintWriter(err, true))
+                            .execute(line);
+
+            assertThat(exit).as(err.toString()).isEqualTo(9);
+            assertThat(err.toString()).contains("was changed since this plan was made");
+            assertThat(spec()).isEqualTo(changed);
+        }
+    }
+}

@@ -1,0 +1,133 @@
+package dev.quorate.cli.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.schedule.Job;
+import dev.quorate.backup.schedule.Job.Outcome;
+import dev.quorate.backup.schedule.JobRun;
+import dev.quorate.backup.schedule.JobType;
+import dev.quorate.backup.schedule.ScheduleRunner;
+import dev.quorate.cli.Shell;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Optional;
+
+/// What persons tell the schedules of a cluster, and what these do then. A snapshot is due at half
+/// past two in Berlin, in the night before clocks are put forward there, and in that night.
+class ScheduleCommandsTest {
+    private static final String NAME = "dev";
+
+    @TempDir private Path directory;
+    private Instant now = Instant.parse("2026-03-27T20:00:00Z");
+    private Shell shell;
+
+    @BeforeEach
+    void found() throws IOException {
+        shell = new Shell(directory.resolve("home"), () -> now);
+        shell.found(NAME);
+        var file = directory.resolve("home/clusters/dev/cluster.yaml");
+        var hourly = "cron: \"0 * * * *\"\n      timeZone: UTC";
+        var spec = Files.readString(file);
+        assertThat(spec).contains(hourly);
+        Files.writeString(
+                file, spec.replace(hourly, "cron: \"30 2 * * *\"\n      timeZone: Europe/Berlin"));
+    }
+
+    private String typed(String... arguments) {
+        var result = shell.type(arguments);
+        assertThat(result.exit()).as(result.err()).isZero();
+        return result.out() + result.err();
+    }
+
+    /// What a daemon does at this moment.
+    private Optional<JobRun> daemon(String moment) throws IOException, InterruptedException {
+        return daemon(moment, _ -> Outcome.well("stored"));
+    }
+
+    private Optional<JobRun> daemon(String moment, Job work)
+            throws IOException, InterruptedException {
+        now = Instant.parse(moment);
+        try (var cluster = shell.environment().app().clusters().open(NAME)) {
+            return new ScheduleRunner(cluster, JobType.SNAPSHOT, work, "daemon", shell.clock())
+                    .runIfDue();
+        }
+    }
+
+    @Test
+    void nextTellsTheTimesByTheClocksOfTheSchedule() {
+        assertThat(typed("backup", "schedule", "next", "snapshot", "--count", "3", "-c", NAME))
+                .contains(
+                        "2026-03-28T01:30:00Z  2026-03-28T02:30:00+01:00  snapshot",
+                        "2026-03-29T01:00:00Z  2026-03-29T03:00:00+02:00  snapshot",
+                        "2026-03-30T00:30:00Z  2026-03-30T02:30:00+02:00  snapshot");
+    }
+
+    @Test
+    void aPausedScheduleIsShownWithItsReasonAndNotRun() throws Exception {
+        typed("backup", "schedule", "pause", "snapshot", "--reason", "audit", "-c", NAME);
+
+        assertThat(daemon("2026-03-28T01:30:00Z")).isEmpty();
+        assertThat(typed("backup", "schedule", "list", "-c", NAME))
+                .containsPattern("snapshot +30 2 \\* \\* \\* +Europe/Berlin +paused")
+                .containsPattern("snapshot is paused by .+ since 2026-03-27T20:00:00Z: audit");
+    }
+
+    @Test
+    void aScheduleThatFailsIsShownWithItsCauseAndWhatToType() throws Exception {
+        daemon(
+                "2026-03-28T01:30:00Z",
+                _ -> {
+                    throw new OperatorException(
+                            Failure.STORE_UNREACHABLE,
+                            dev.quorate.ErrorCode.STORE_UNREACHABLE,
+                            "the store does not answer",
+                            "Nothing was stored.",
+                            "mount it");
+                });
+
+        var list = shell.type("backup", "schedule", "list", "-c", NAME);
+
+        assertThat(list.exit()).isNotZero();
+        assertThat(list.out()).containsPattern("snapshot .+ failing ");
+        assertThat(list.err()).contains("the store does not answer", "mount it");
+    }
+
+    @Test
+    void aResumedScheduleGoesOnAtItsNextTimeAndMakesNothingUp() throws Exception {
+        typed("backup", "schedule", "pause", "snapshot", "--reason", "audit", "-c", NAME);
+        now = Instant.parse("2026-03-28T08:00:00Z");
+
+        assertThat(typed("backup", "schedule", "resume", "snapshot", "-c", NAME))
+                .contains("snapshot of dev goes on, next at 2026-03-29T01:00:00Z");
+        assertThat(daemon("2026-03-28T08:00:01Z")).isEmpty();
+        assertThat(daemon("2026-03-29T01:00:00Z")).map(JobRun::result).contains("done");
+    }
+
+    /// What a survey finds cannot be written down here.
+    @Test
+    void whatWasDoneIsToldAlsoWhenTheStoreIsNotSurveyedAfterIt() throws IOException {
+        Files.createDirectories(directory.resolve("home/clusters/dev/records/store.json"));
+
+        assertThat(typed("backup", "schedule", "run", "verification", "-c", NAME))
+                .contains(
+                        "verification done: 0 backups and 0 segments",
+                        "warning: the store was not surveyed: ");
+    }
+
+    @Test
+    void ofTheTimesThatNobodyWasThereForOneIsMadeUp() throws Exception {
+        assertThat(daemon("2026-03-30T08:00:00Z")).map(JobRun::reason).contains("made up");
+        assertThat(daemon("2026-03-30T08:00:01Z")).isEmpty();
+        assertThat(typed("backup", "schedule", "list", "--runs", "5", "-c", NAME))
+                .containsPattern("snapshot +2026-03-30T00:30:00Z +2026-03-30T08:00:00Z +made up");
+    }
+}

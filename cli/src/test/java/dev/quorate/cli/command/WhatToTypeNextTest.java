@@ -1,0 +1,486 @@
+package dev.quorate.cli.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.Failure;
+import dev.quorate.cli.Shell;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.host.IdentityRecord;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.codec.SpecWriter;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.Journal;
+import dev.quorate.manager.state.ReconcileStatus;
+import dev.quorate.manager.state.file.DurableFile;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/// What a refusal names can be typed as it stands, and leads on. On a cluster without members.
+class WhatToTypeNextTest {
+    @TempDir Path directory;
+
+    private Shell shell;
+
+    @BeforeEach
+    void oneCluster() throws IOException {
+        shell = new Shell(directory.resolve("home"));
+        shell.found("dev");
+    }
+
+    private void become(State state) throws IOException {
+        var home = shell.environment().app().stateDirectory().cluster("dev").orElseThrow();
+        home.write(home.record().in(state));
+    }
+
+    @Test
+    void aQuestionThatNobodyCanAnswerNamesTheWholeCommand() {
+        var paused = shell.type("cluster", "pause", "dev", "--reason", "moving the racks");
+        var destroyed = shell.type("cluster", "destroy", "-c", "dev");
+
+        assertThat(paused.exit()).isEqualTo(7);
+        assertThat(paused.err())
+                .contains(
+                        "next:  quorate cluster pause dev --reason 'moving the racks' --yes"
+                                + System.lineSeparator());
+        assertThat(destroyed.exit()).isEqualTo(7);
+        assertThat(destroyed.err())
+                .contains(
+                        "next:  quorate cluster destroy -c dev --confirm dev"
+                                + System.lineSeparator());
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "cluster status dev",
+                "cluster plan dev",
+                "cluster apply -c dev --yes",
+                "cluster scale 3 -c dev --dry-run",
+                "member list -c dev",
+                "member add -c dev",
+                "member replace dev-1 -c dev",
+                "member start -c dev"
+            })
+    void whatWasDestroyedIsNotCalledBroken(String line) throws IOException {
+        become(State.DESTROYED);
+
+        var result = shell.type(line.split(" "));
+
+        assertThat(result.exit()).isEqualTo(5);
+        assertThat(result.err())
+                .contains("cluster dev was destroyed", "quorate restore run -c dev --latest");
+    }
+
+    @Test
+    void nobodyIsShownACreationThatWouldBeRefused() throws IOException {
+        become(State.ACTIVE);
+
+        var shown = shell.type("cluster", "create", "dev", "--local", "3", "--dry-run");
+
+        assertThat(shown.exit()).isEqualTo(6);
+        assertThat(shown.err()).contains("dev");
+    }
+
+    /// Types the command that is said to go on with what ended early.
+    private Shell.Result goOn(Shell.Result told) {
+        var named =
+                Pattern.compile(
+                                "go on with it: quorate (.+); or give it up: quorate cluster"
+                                        + " destroy dev")
+                        .matcher(told.err());
+        assertThat(named.find()).as(told.err()).isTrue();
+        return shell.type((named.group(1) + " --dry-run").split(" "));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "cluster status dev",
+                "cluster plan dev",
+                "cluster apply -c dev --yes",
+                "member start -c dev"
+            })
+    void whatWasNeverFoundedHasNotLostItsData(String line) throws IOException {
+        become(State.BOOTSTRAPPING);
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            // To check flags would take the etcd that they are for.
+            cluster.write(cluster.spec().withFlags(Map.of()));
+            begin(cluster, new Intent.Create("dev-1", List.of()), "cluster create dev");
+        }
+
+        var result = shell.type(line.split(" "));
+
+        assertThat(result.err()).doesNotContain("restore");
+        var again = goOn(result);
+        assertThat(again.exit()).as(again.err()).isZero();
+        assertThat(again.out()).contains("Would create dev: 1 members");
+    }
+
+    private static void begin(Cluster cluster, Intent intent, String command) throws IOException {
+        var now = Instant.now();
+        cluster.state()
+                .journal()
+                .begin(Journal.id(intent, now), intent, "ann", command, 1, now)
+                .intent(new PlanStep.StopMember("local-1", "dev-1"), "", now);
+    }
+
+    @Test
+    void aRestoreThatEndedEarlyGoesOnWithItsOwnCommand() throws IOException {
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            var known = cluster.record();
+            cluster.state()
+                    .write(
+                            new ClusterRecord(
+                                    known.format(),
+                                    known.name(),
+                                    known.uid(),
+                                    known.incarnation(),
+                                    known.createdAt(),
+                                    State.BOOTSTRAPPING,
+                                    "old at revision 7"));
+            begin(
+                    cluster,
+                    new Intent.Restore("dev-1", List.of()),
+                    "restore run -c old --latest --as dev --local 1");
+        }
+
+        var again = goOn(shell.type("cluster", "status", "dev"));
+
+        assertThat(again.exit()).as(again.err()).isEqualTo(5);
+        assertThat(again.err()).contains("'old'");
+    }
+
+    /// The half-made cluster has backups of its own to come, in another place.
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void whoIsBroughtBackUnderItsOwnNameKeepsItsBackupsInSight(boolean served) throws IOException {
+        become(State.DESTROYED);
+        var store = directory.resolve("home/store");
+        Files.createDirectories(store.resolve("dev"));
+        var clusters = shell.environment().app().clusters();
+        try (var before = clusters.open("dev")) {
+            clusters.prepare(before.spec(), "dev/00000000000000c1-aa@7", Optional.empty()).close();
+        }
+        var unproven = shell.environment().app().stateDirectory().cluster("dev").orElseThrow();
+        if (served) {
+            var now = Instant.now();
+            var intent = new Intent.Restore("dev-1", List.of());
+            unproven.journal()
+                    .begin(Journal.id(intent, now), intent, "ann", "restore run", 1, now)
+                    .close("restored", List.of(MemberId.parse("8e9e05c52164694d")), now);
+        }
+
+        for (var state : List.of(State.BOOTSTRAPPING, State.DESTROYED)) {
+            become(state);
+            if (served && state == State.DESTROYED) {
+                unproven.giveUp();
+            }
+
+            assertThat(shell.type("backup", "verify", "-c", "dev").err())
+                    .contains(store.toString())
+                    .doesNotContain(directory.resolve("home/store-2").toString());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cluster status dev", "cluster plan dev", "cluster apply -c dev --yes"})
+    void aDestructionThatEndedEarlyIsFinishedOrTakenBack(String line) throws IOException {
+        become(State.DESTROYING);
+
+        var result = shell.type(line.split(" "));
+
+        assertThat(result.err())
+                .contains(
+                        "finish it: quorate cluster destroy dev; or take it back: quorate cluster"
+                                + " apply -c dev");
+    }
+
+    @Test
+    void oneClusterThatCannotBeReadHidesNoOther() throws IOException {
+        shell.found("broken");
+        Files.writeString(shell.home().resolve("clusters/broken/cluster.yaml"), "colour: red");
+        shell.found("gone");
+        DurableFile.deleteScratch(shell.home().resolve("clusters/gone/pki"));
+
+        var list = shell.type("cluster", "list");
+
+        assertThat(list.exit()).isEqualTo(3);
+        assertThat(list.out())
+                .containsPattern("broken +UNKNOWN")
+                .containsPattern("dev +UNKNOWN +\\d")
+                .containsPattern("gone +UNKNOWN");
+        assertThat(list.err()).contains("warning: broken: ", "warning: gone: ");
+    }
+
+    /// What a timeout has one type next names an operation and no cluster.
+    @Test
+    void aDamagedJournalHidesNoOperationOfOthers() throws IOException {
+        String id;
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            begin(cluster, new Intent.Reconcile(), "cluster apply -c dev");
+            id = cluster.state().journal().operations().getLast().id();
+        }
+        shell.found("broken");
+        Files.writeString(
+                Files.createDirectories(shell.home().resolve("clusters/broken/journal"))
+                        .resolve("20260101T000000.000Z-converge.jsonl"),
+                "torn\n");
+
+        var list = shell.type("ops", "list");
+        assertThat(list.exit()).isEqualTo(3);
+        assertThat(list.out()).contains(id);
+        assertThat(list.err()).contains("warning: broken: ");
+
+        var show = shell.type("ops", "show", id);
+        assertThat(show.exit()).as(show.err()).isZero();
+        assertThat(show.err()).contains("next:  quorate ops resume " + id);
+
+        var unknown = shell.type("ops", "resume", "another");
+        assertThat(unknown.exit()).isEqualTo(5);
+        assertThat(unknown.err()).contains("warning: broken: ", "no operation 'another'");
+    }
+
+    @Test
+    void whatTheDaemonSaysOfOthersIsNotHiddenByOneThatCannotBeRead() throws IOException {
+        var home = shell.environment().app().stateDirectory();
+        home.cluster("dev")
+                .orElseThrow()
+                .write(
+                        ReconcileStatus.of(
+                                "refused",
+                                "QUORUM_LOST",
+                                "no quorum",
+                                "bring back its hosts",
+                                Instant.EPOCH,
+                                Optional.empty()));
+        shell.found("broken");
+        Files.writeString(shell.home().resolve("clusters/broken/record.json"), "torn");
+
+        var status = shell.type("daemon", "status");
+
+        assertThat(status.exit()).isEqualTo(3);
+        assertThat(status.out())
+                .containsPattern("broken +none yet")
+                .containsPattern("dev +refused QUORUM_LOST");
+        assertThat(status.err()).contains("warning: broken: ", "next:  dev: bring back its hosts");
+    }
+
+    /// To take the member out first would leave two of three.
+    @Test
+    void whoMovesAMemberIsNotToldToRemoveIt() throws IOException {
+        var file = directory.resolve("changed.yaml");
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            // To check flags would take the etcd that they are for.
+            var spec = cluster.spec().withFlags(Map.of());
+            var host = spec.hosts().getFirst();
+            var moved =
+                    new HostSpec(
+                            host.name(),
+                            host.address(),
+                            host.zone(),
+                            host.local(),
+                            host.clientPort(),
+                            host.peerPort(),
+                            host.dataDir().resolveSibling("elsewhere"));
+            Files.writeString(file, SpecWriter.yaml(spec.withHosts(List.of(moved))));
+        }
+
+        var plan = shell.type("cluster", "plan", "dev", "-f", file.toString());
+
+        assertThat(plan.exit()).as(plan.err()).isEqualTo(6);
+        assertThat(plan.err())
+                .contains(
+                        "as they are in " + shell.home().resolve("clusters/dev/cluster.yaml"),
+                        "quorate member replace MEMBER --with HOST -c dev")
+                .doesNotContain("member remove");
+    }
+
+    @Test
+    void noCommandStartsMembersOnAnotherEtcdThanTheyHad() throws IOException {
+        var mended = directory.resolve("mended.yaml");
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            var now = Instant.now();
+            var intent = new Intent.Reconcile();
+            var journal =
+                    cluster.state()
+                            .journal()
+                            .begin(
+                                    Journal.id(intent, now),
+                                    intent,
+                                    "ann",
+                                    "cluster apply -c dev",
+                                    1,
+                                    now);
+            journal.done(
+                    new PlanStep.StartMember("local-1", "dev-1", new PlanStep.StartMode.Resume()),
+                    Map.of("version", EtcdVersion.DEFAULT.toString()),
+                    now);
+            journal.close("1 voters serve", now);
+            // To check flags would take the etcd that they are for.
+            var spec = cluster.spec().withFlags(Map.of());
+            Files.writeString(mended, SpecWriter.yaml(spec));
+            cluster.write(spec.withVersion(EtcdVersion.parse("3.5.35")));
+        }
+        var putRight = "write version: %s into clusters/dev/".formatted(EtcdVersion.DEFAULT);
+
+        var applied = shell.type("cluster", "apply", "-c", "dev", "--yes");
+        assertThat(applied.exit()).as(applied.err()).isEqualTo(Failure.REFUSED.exitCode());
+        assertThat(applied.err()).contains("next:  " + putRight);
+        assertThat(shell.type("cluster", "plan", "dev").err()).contains(putRight);
+
+        var again = shell.type("cluster", "plan", "dev", "-f", mended.toString());
+        assertThat(again.exit()).as(again.err()).isZero();
+        assertThat(again.err()).doesNotContain(putRight);
+    }
+
+    @Test
+    void aPlanThatIsRefusedSaysSoAndLeadsOn() {
+        var plan = shell.type("cluster", "plan", "dev");
+
+        assertThat(plan.exit()).isZero();
+        assertThat(plan.out()).contains("Nothing can be done: ");
+        assertThat(plan.err()).contains("next:  ");
+    }
+
+    @Test
+    void whoHasLostTheQuorumReadsWhatARestoreBringsBack() throws IOException {
+        var unknown = shell.type("cluster", "plan", "dev");
+        var records = shell.environment().app().stateDirectory().cluster("dev").orElseThrow();
+        Files.writeString(
+                Files.createDirectories(records.directory().resolve("records"))
+                        .resolve("last-backup.json"),
+                """
+                {"format": 1, "id": "x", "revision": 41, "takenAt": "2026-03-01T11:00:00Z",
+                 "storedBytes": 4096, "location": "file:///store"}
+                """);
+
+        var plan = shell.type("cluster", "plan", "dev");
+        var applied = shell.type("cluster", "apply", "-c", "dev", "--yes");
+
+        var newest = "a restore would bring back revision 41, of 2026-03-01T11:00:00Z";
+        assertThat(unknown.out()).contains("no quorum", "no backup of it is known here");
+        assertThat(plan.out()).contains("no quorum", newest);
+        assertThat(applied.exit()).isEqualTo(6);
+        assertThat(applied.err()).contains("no quorum", newest, "quorate restore plan -c dev");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "backup now -c dev",
+                "backup list -c dev",
+                "restore plan -c dev --latest --to-file x.db",
+                "restore run -c dev --latest --to-file x.db --yes"
+            })
+    void aDiskThatIsNotMountedIsNotCalledAnEmptyStore(String line) throws IOException {
+        var home = shell.environment().app().stateDirectory();
+        Files.writeString(
+                Files.createDirectories(home.root().resolve("clusters/dev/records"))
+                        .resolve("last-backup.json"),
+                """
+                {"format": 1, "id": "x", "revision": 41, "takenAt": "2026-03-01T11:00:00Z",
+                 "storedBytes": 4096, "location": "file://%s/dev/snapshots/x/"}
+                """
+                        .formatted(home.store()));
+
+        var run = shell.type(line.split(" "));
+
+        assertThat(run.exit()).isEqualTo(Failure.STORE_UNREACHABLE.exitCode());
+        assertThat(run.err())
+                .contains("its disk is not mounted", "mkdir -m 700 -p " + home.store() + "/dev");
+    }
+
+    /// The cluster's own may have all that is missing there.
+    @ParameterizedTest
+    @CsvSource({
+        "backup verify -c dev, backup now",
+        "backup show 2026 -c dev, backup list",
+        "dr status -c dev, dr drill"
+    })
+    void aStoreThatWasNamedIsGoneOnWith(String line, String next) throws IOException {
+        var store = " --store file://" + Files.createDirectory(directory.resolve("kept"));
+
+        var run = shell.type((line + store).split(" "));
+
+        assertThat(run.err()).contains("next:  quorate " + next + " -c dev" + store);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cluster status dev", "member list -c dev"})
+    void whyAMemberEndedStandsBelowTheTable(String line) throws IOException {
+        var now = Instant.now();
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            var host = cluster.spec().hosts().getFirst();
+            Files.createDirectories(host.dataDir());
+            var owner = cluster.owner();
+            cluster.hosts()
+                    .writeRecord(
+                            host,
+                            new IdentityRecord(
+                                    owner.managerUid(),
+                                    "dev",
+                                    owner.clusterUid(),
+                                    cluster.record().incarnation(),
+                                    "dev-1",
+                                    Optional.empty(),
+                                    Optional.empty(),
+                                    IdentityRecord.State.JOINED,
+                                    now));
+            Files.writeString(
+                    host.dataDir().resolveSibling("local-1.log"),
+                    """
+                    {"level":"fatal","msg":"discovery failed","error":"listen tcp 127.0.0.1:23790: bind: address already in use"}
+                    """);
+        }
+
+        var shown = shell.type(line.split(" "));
+
+        assertThat(shown.err()).contains("note:  dev-1: port taken: ", "already in use");
+    }
+
+    @Test
+    void noBackupIsPromisedWhereNoDaemonTakesIt() {
+        var status = shell.type("cluster", "status", "dev");
+
+        assertThat(status.out()).contains("last backup none known").doesNotContain("next in");
+    }
+
+    @Test
+    void whatIsNotScheduledIsAddedToThisClustersSpecification() {
+        var run = shell.type("backup", "schedule", "run", "drill", "-c", "dev");
+
+        assertThat(run.exit()).isEqualTo(5);
+        assertThat(run.err())
+                .contains("clusters/dev/cluster.yaml", "quorate cluster apply -c dev -f COPY");
+    }
+
+    @Test
+    void whoResumesMaySayWhyAsWhoPaused() {
+        shell.type("cluster", "pause", "dev", "--reason", "moving the racks", "--yes");
+
+        var resumed = shell.type("cluster", "resume", "dev", "--reason", "racks moved", "--yes");
+
+        assertThat(resumed.exit()).as(resumed.err()).isZero();
+        assertThat(shell.type("cluster", "history", "dev", "--steps").out())
+                .contains("moving the racks", "racks moved");
+    }
+}

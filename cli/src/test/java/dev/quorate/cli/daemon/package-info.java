@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.cli.daemon;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,100 @@
+package dev.quorate.cli.demo;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.catalog.ClusterManifest;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.backup.store.PutCondition;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.spec.value.StoreAddress;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+
+/// A store that is lent comes back as it was.
+class DemoStoreTest {
+    @TempDir Path directory;
+
+    private DemoStore lent;
+
+    @BeforeEach
+    void somebodyElsesObject() throws Exception {
+        lent = new DemoStore(new StoreAddress.Directory(directory));
+        put("other/cluster.json");
+    }
+
+    private void put(String key) throws Exception {
+        try (var store = Stores.open(lent.address())) {
+            store.put(new ObjectKey(key), ObjectSource.of(new byte[] {1}), PutCondition.IF_ABSENT);
+        }
+    }
+
+    private void claim(String uid) throws Exception {
+        try (var store = Stores.open(lent.address())) {
+            BackupRepository.open(store, "demo")
+                    .claim(
+                            new ClusterManifest(
+                                    "demo",
+                                    uid,
+                                    new LineageId("0000000000000001-a"),
+                                    "",
+                                    List.of(),
+                                    Map.of(),
+                                    Instant.now()),
+                            SigningKey.create());
+        }
+    }
+
+    private List<String> keys() throws Exception {
+        try (var store = Stores.open(lent.address());
+                var objects = store.list("")) {
+            return objects.map(object -> object.key().text()).toList();
+        }
+    }
+
+    @Test
+    void whatTheDemonstrationHasPutThereGoes() throws Exception {
+        lent.requireFree("demo");
+        claim("ours");
+        put("demo/log/x");
+
+        lent.clear("demo", "ours");
+
+        assertThat(keys()).containsExactly("other/cluster.json");
+    }
+
+    @Test
+    void whatAnotherClusterHasThereStaysAndIsNoPlaceForADemonstration() throws Exception {
+        claim("theirs");
+
+        lent.clear("demo", "ours");
+
+        assertThat(keys()).contains("demo/cluster.json");
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(() -> lent.requireFree("demo"))
+                .satisfies(refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.STORE_IN_USE));
+    }
+
+    @Test
+    void whatNobodyHasClaimedStays() throws Exception {
+        put("demo/log/x");
+
+        assertThatCode(() -> lent.clear("demo", "ours")).doesNotThrowAnyException();
+
+        assertThat(keys()).contains("demo/log/x");
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.cli.doctor;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,59 @@
+package dev.quorate.cli.member;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataOwner;
+import dev.quorate.manager.observe.DataOwner.Stage;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.HostView.Data;
+import dev.quorate.manager.observe.ProbeResult.NoResponse;
+import dev.quorate.manager.plan.model.RemediationState.Maintenance;
+import dev.quorate.manager.plan.model.RemediationState.Suspensions;
+import dev.quorate.manager.spec.HostSpec;
+
+import org.junit.jupiter.api.Test;
+
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+class MemberMaintenanceCommandTest {
+    private static final Instant NOW = Instant.parse("2026-01-01T12:00:00Z");
+
+    @Test
+    void anOrderGoesWithItsMemberWhereHostsWereRenamed() {
+        var exchanged =
+                new ClusterView(
+                        NOW,
+                        Optional.empty(),
+                        List.of(carrying("h1", "c-2"), carrying("h2", "c-1")));
+        var first = new Maintenance("c-1", "ann", NOW, NOW.plusSeconds(60));
+        var second = new Maintenance("c-2", "bob", NOW, NOW.plusSeconds(60));
+
+        assertThat(placed(exchanged, Map.of("h1", first))).isEqualTo(Map.of("h2", first));
+        assertThat(placed(exchanged, Map.of("h1", first, "h2", second)))
+                .isEqualTo(Map.of("h1", second, "h2", first));
+        assertThat(placed(exchanged, Map.of("h2", first))).isEqualTo(Map.of("h2", first));
+    }
+
+    private static Map<String, Maintenance> placed(
+            ClusterView view, Map<String, Maintenance> orders) {
+        return MemberMaintenanceCommand.placed(new Suspensions(Optional.empty(), orders), view)
+                .maintenance();
+    }
+
+    private static HostView carrying(String host, String member) {
+        var identity = new DataOwner(true, "us", "run-1", member, Optional.empty(), Stage.JOINED);
+        return new HostView(
+                new HostSpec(host, "10.0.0.1", "", true, 2379, 2380, Path.of("/data")),
+                true,
+                Optional.of(identity),
+                Optional.empty(),
+                Data.PRESENT,
+                Optional.empty(),
+                new NoResponse("nothing answers"));
+    }
+}

@@ -1,0 +1,72 @@
+package dev.quorate.cli.member;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.cli.Shell;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+
+class QuarantinePurgeCommandTest {
+    @TempDir Path directory;
+
+    private Shell shell;
+    private String host = "";
+    private Path aside = Path.of("");
+
+    @BeforeEach
+    void setDataAside() throws IOException {
+        shell = new Shell(directory.resolve("home"));
+        shell.found("dev");
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            var at = cluster.spec().hosts().getFirst();
+            Files.createDirectories(at.dataDir().resolve("member/wal"));
+            host = at.name();
+            aside = cluster.hosts().quarantine(at, "removed").orElseThrow();
+        }
+    }
+
+    private Shell.Result purge(Shell by, String confirmation) {
+        var command = "member quarantine purge %s %s -c dev ".formatted(host, aside.getFileName());
+        return by.type((command + confirmation).split(" "));
+    }
+
+    @Test
+    void onTheFirstDayAYesIsNotEnough() {
+        var refused = purge(shell, "--yes");
+        assertThat(refused.exit()).isEqualTo(7);
+        assertThat(refused.err()).contains("--confirm dev");
+        assertThat(aside).exists();
+
+        assertThat(purge(shell, "--confirm dev").exit()).isZero();
+        assertThat(aside).doesNotExist();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--yes", "--confirm dev"})
+    void laterItIs(String confirmation) {
+        var tomorrow = InstantSource.offset(InstantSource.system(), Duration.ofDays(1));
+
+        assertThat(purge(new Shell(shell.home(), tomorrow), confirmation).exit()).isZero();
+        assertThat(aside).doesNotExist();
+    }
+
+    @Test
+    void aFullDiskIsNamedWithWhatElseFreesSpace() {
+        var full = new IOException("No space left on device");
+
+        assertThat(QuarantinePurgeCommand.full(full, shell.home()))
+                .hasValueSatisfying(
+                        refusal -> assertThat(refusal.remedy()).contains("journalctl --vacuum"));
+        assertThat(QuarantinePurgeCommand.full(new IOException("broken"), shell.home())).isEmpty();
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.cli.numbers;
-
-import org.jspecify.annotations.NullMarked;

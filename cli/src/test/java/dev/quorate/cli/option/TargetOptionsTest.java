@@ -1,0 +1,49 @@
+package dev.quorate.cli.option;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.restore.plan.RestoreTarget;
+
+import org.junit.jupiter.api.Test;
+
+import picocli.CommandLine;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/// Which moment a person means.
+class TargetOptionsTest {
+    private static RestoreTarget target(String... arguments) {
+        return target(Optional.empty(), Instant.EPOCH, arguments);
+    }
+
+    private static RestoreTarget target(
+            Optional<String> deletedBefore, Instant now, String... arguments) {
+        var options = new TargetOptions();
+        var line = new CommandLine(options);
+        line.parseArgs(arguments);
+        options.check(line);
+        return options.target(deletedBefore, now, line);
+    }
+
+    @Test
+    void aDeletedKeyIsTypedAsLooksPrintIt() {
+        var target = target("--before-delete", "odd\\x01key\\\\");
+
+        assertThat(((RestoreTarget.BeforeDelete) target).key())
+                .containsExactly('o', 'd', 'd', 1, 'k', 'e', 'y', '\\');
+        assertThat(target.requested()).isEqualTo("odd\\x01key\\\\");
+    }
+
+    /// An interrupted restore goes on with the same command, whenever that is.
+    @Test
+    void theSameCommandAsksForTheSameLaterOn() {
+        for (var now : List.of(Instant.EPOCH, Instant.EPOCH.plusSeconds(60))) {
+            assertThat(target(Optional.of("now-1h"), now, "--before-delete", "key").requested())
+                    .isEqualTo("key, deleted before now-1h");
+            assertThat(target(Optional.empty(), now, "--to-time", "now-1h").requested())
+                    .isEqualTo("now-1h");
+        }
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.cli.output;
-
-import org.jspecify.annotations.NullMarked;

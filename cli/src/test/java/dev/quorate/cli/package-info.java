@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.cli;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,21 @@
+package dev.quorate.cli.restore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.app.restore.DrillServiceTest;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.Optional;
+
+class DrillViewTest {
+    @Test
+    void aDrillThatEndedBeforeItComparedAnythingSaysNothingOfThat() {
+        var damaged =
+                DrillServiceTest.drill(140, 0, Optional.of("what is kept cannot be restored"));
+        var passed = DrillServiceTest.drill(140, 9, Optional.empty());
+
+        assertThat(new DrillView(damaged).lines()).noneMatch(line -> line.contains("compared"));
+        assertThat(new DrillView(passed).lines()).anyMatch(line -> line.contains("compared in"));
+    }
+}

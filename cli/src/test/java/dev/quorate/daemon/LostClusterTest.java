@@ -1,0 +1,253 @@
+package dev.quorate.daemon;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.backup.catalog.ClusterManifest;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.LogCatalog.Entry;
+import dev.quorate.backup.log.segment.ActiveSegment;
+import dev.quorate.backup.log.segment.ChainKey;
+import dev.quorate.backup.log.segment.LocalSegment;
+import dev.quorate.backup.log.segment.LogPosition;
+import dev.quorate.backup.status.SpoolState;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.etcd.WatchClient.AuthState;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.local.PortPair;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.ReconcileStatus;
+import dev.quorate.manager.state.file.StateDirectory;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// A cluster that is gone, of which changes wait on this machine for the store.
+@Timeout(60)
+class LostClusterTest {
+    private static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
+    private static final InstantSource CLOCK = InstantSource.system();
+    private static final DaemonJobs DUTIES =
+            new DaemonJobs(Map.of(), _ -> {}, _ -> {}, _ -> "", "1");
+
+    @TempDir private Path root;
+    private StateDirectory home;
+    private Cluster cluster;
+    private LocalSegment waiting;
+
+    @BeforeEach
+    void archiveThreeChanges() throws Exception {
+        home = StateDirectory.open(root.resolve("home"));
+        cluster = prepare();
+        waiting = archive(LogPosition.start(LINEAGE, 1));
+        assertThat(SpoolState.of(cluster.state()).segments()).isEqualTo(1);
+    }
+
+    private LocalSegment archive(LogPosition start) throws Exception {
+        var spool = Files.createDirectories(spool().resolve(LINEAGE.text()));
+        try (var tail = ActiveSegment.open(root.resolve("tail"), start)) {
+            for (int i = 1; i <= 3; i++) {
+                tail.begin(start.revision() + i);
+                tail.event(false, new byte[] {1});
+                tail.end(Instant.EPOCH, Instant.EPOCH);
+            }
+            return tail.seal(
+                    spool,
+                    new ActiveSegment.Surroundings(AuthState.UNKNOWN, List.of()),
+                    cluster.pki().signer());
+        }
+    }
+
+    private Path spool() {
+        return cluster.state().directory().resolve("spool");
+    }
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    private Cluster prepare() throws IOException {
+        var spec =
+                new LocalClusterSpec((_, _) -> List.of(new PortPair(20_000, 21_000)), Set.of())
+                        .create("dev", 1, EtcdVersion.DEFAULT, root.resolve("data"));
+        return new ClusterRegistry(home, CLOCK, new SecureRandom())
+                .prepare(spec, "", Optional.empty());
+    }
+
+    private void is(State state) throws IOException {
+        cluster.state().write(cluster.record().in(state));
+    }
+
+    private void expectStored() throws Exception {
+        DaemonTest.await(() -> SpoolState.of(cluster.state()).segments() == 0);
+        try (var opened = ClusterStore.open(home, cluster)) {
+            assertThat(opened.log(cluster).catalogue().segments())
+                    .extracting(Entry::last)
+                    .containsExactly(4L);
+        }
+    }
+
+    @Test
+    void itsLastChangesAreStoredThoughNoMemberAnswers() throws Exception {
+        is(State.ACTIVE);
+        var loop = new ArchiveLoop(home, cluster.state(), new Alone(), DUTIES, CLOCK);
+        var thread = Thread.ofVirtual().start(loop);
+
+        expectStored();
+
+        loop.end();
+        thread.join();
+    }
+
+    @Test
+    void itsArchiverOutlivesAnError() throws Exception {
+        is(State.ACTIVE);
+        var struck = new AtomicBoolean();
+        var watch =
+                new Alone() {
+                    @Override
+                    public void check() {
+                        if (!struck.getAndSet(true)) {
+                            throw new StackOverflowError();
+                        }
+                    }
+                };
+        var loop = new ArchiveLoop(home, cluster.state(), watch, DUTIES, CLOCK);
+        var thread = Thread.ofVirtual().start(loop);
+
+        expectStored();
+
+        loop.end();
+        thread.join();
+    }
+
+    @Test
+    void itsLastChangesAreStoredAfterItWasDestroyed() throws Exception {
+        is(State.DESTROYED);
+
+        whileADaemonRuns(this::expectStored);
+    }
+
+    @Test
+    void nothingIsMissingBeforeItsLastChangesThoughAnotherStoreHasTheOthers() throws Exception {
+        archive(waiting.end());
+        Files.delete(waiting.file());
+        Files.writeString(
+                spool().resolve("archived.json"),
+                """
+                {"format": 1, "lineage": "%s", "revision": 4, "store": "file:///before"}
+                """
+                        .formatted(LINEAGE));
+        is(State.DESTROYED);
+
+        new ArchiveLoop(home, cluster.state(), new Alone(), DUTIES, CLOCK).run();
+
+        try (var opened = ClusterStore.open(home, cluster)) {
+            var log = opened.log(cluster).catalogue();
+            assertThat(log.segments()).extracting(Entry::last).containsExactly(7L);
+            assertThat(log.cutOff(_ -> ChainKey.NONE)).isEmpty();
+        }
+    }
+
+    @Test
+    void itsLastChangesAreStoredAfterAnotherTookItsName() throws Exception {
+        claimFolder();
+        giveNameAway();
+
+        whileADaemonRuns(this::expectStored);
+    }
+
+    @Test
+    void theFolderOfTheNextOfItsNameIsLeftAloneWhereNothingElseWasEverStored() throws Exception {
+        giveNameAway();
+
+        new ArchiveLoop(home, cluster.state(), new Alone(), DUTIES, CLOCK).run();
+
+        assertThat(SpoolState.of(cluster.state()).segments()).isEqualTo(1);
+        assertThat(home.store().resolve("dev")).doesNotExist();
+    }
+
+    private void claimFolder() throws Exception {
+        var card =
+                new ClusterManifest(
+                        "dev",
+                        cluster.record().uid(),
+                        LINEAGE,
+                        "",
+                        List.of(),
+                        Map.of(),
+                        Instant.EPOCH);
+        try (var opened = ClusterStore.open(home, cluster)) {
+            opened.backups().claim(card, cluster.pki().signer());
+        }
+    }
+
+    private void giveNameAway() throws IOException {
+        is(State.DESTROYED);
+        cluster.close();
+        prepare().close();
+        cluster = Cluster.open(home, home.retired("dev").getFirst(), CLOCK);
+    }
+
+    @Test
+    void itsLossIsToldWithWhatARestoreWouldBringBack() throws Exception {
+        is(State.ACTIVE);
+
+        whileADaemonRuns(() -> DaemonTest.await(() -> note("QUORUM_LOST").isPresent()));
+
+        assertThat(note("QUORUM_LOST").orElseThrow().text()).endsWith("; revision 4 is kept");
+    }
+
+    private Optional<ReconcileStatus> note(String code) throws IOException {
+        return cluster.state().watchNote().filter(note -> note.code().equals(code));
+    }
+
+    private interface Expectation {
+        void isMet() throws Exception;
+    }
+
+    private void whileADaemonRuns(Expectation expected) throws Exception {
+        var daemon = DaemonTest.daemon(home);
+        var thread = Thread.ofVirtual().start(() -> DaemonTest.run(daemon));
+
+        expected.isMet();
+
+        assertThat(daemon.stop(Duration.ofSeconds(30))).isTrue();
+        thread.join();
+    }
+
+    static class Alone implements ClusterReconciler.Watch {
+        @Override
+        public void check() {}
+
+        @Override
+        public boolean stopping() {
+            return false;
+        }
+
+        @Override
+        public int clusters() {
+            return 1;
+        }
+    }
+}

@@ -1,0 +1,272 @@
+package dev.quorate.daemon.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.observe.Membership;
+import dev.quorate.manager.observe.Membership.Member;
+import dev.quorate.manager.plan.model.RemediationState.Pause;
+import dev.quorate.manager.plan.model.RemediationState.Suspensions;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+
+/// What a daemon answers to a scraper and to a supervisor.
+class MetricsServerTest {
+    @TempDir Path root;
+
+    private volatile Instant now = KnownCluster.NOW;
+    private Metrics numbers;
+    private MetricsServer server;
+
+    @BeforeEach
+    void serve() throws IOException {
+        numbers = new Metrics("1.2.3", () -> now);
+        server =
+                MetricsServer.open(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), numbers);
+    }
+
+    @AfterEach
+    void end() {
+        server.close();
+    }
+
+    private String scrape() throws IOException, InterruptedException {
+        return Scrape.get(server, "/metrics").body();
+    }
+
+    @Test
+    void countsWhoServesAndHowManyMayFail() throws Exception {
+        var known = KnownCluster.in(root, "dev");
+        var told = numbers.begin(known.home());
+        told.looked(known.spec(), known.whole(), Duration.ofMillis(3));
+
+        assertThat(scrape())
+                .contains(
+                        "quorate_cluster_has_quorum{cluster=\"dev\"} 1.0\n",
+                        "quorate_cluster_failure_tolerance{cluster=\"dev\"} 1.0\n",
+                        "quorate_cluster_members{cluster=\"dev\",role=\"voter\",state=\"healthy\"}"
+                                + " 3.0\n",
+                        "quorate_member_raft_lag_entries{cluster=\"dev\",member=\"dev-3\"} 20.0\n",
+                        "quorate_member_alarm{alarm=\"NOSPACE\",cluster=\"dev\",member=\"dev-1\"}"
+                                + " 1.0\n",
+                        "quorate_member_alarm{alarm=\"CORRUPT\",cluster=\"dev\","
+                                + "member=\"0000000000000009\"} 1.0\n",
+                        "quorate_member_alarm{alarm=\"CORRUPT\",cluster=\"dev\",member=\"all\"}"
+                                + " 1.0\n",
+                        "quorate_cluster_look_duration_seconds_bucket{cluster=\"dev\",le=\"0.005\"}"
+                                + " 1\n");
+
+        told.looked(known.spec(), known.view(1), Duration.ofSeconds(20));
+        told.decided(KnownCluster.note("refused", "QUORUM_LOST"));
+
+        assertThat(scrape())
+                .contains(
+                        "quorate_cluster_up{cluster=\"dev\"} 1.0\n",
+                        "quorate_cluster_has_quorum{cluster=\"dev\"} 0.0\n",
+                        "quorate_cluster_failure_tolerance{cluster=\"dev\"} -1.0\n",
+                        "quorate_cluster_members{cluster=\"dev\",role=\"voter\",state=\"crashed\"}"
+                                + " 2.0\n",
+                        "quorate_member_healthy{cluster=\"dev\",member=\"dev-2\"} 0.0\n",
+                        "quorate_autopilot_blocked{cluster=\"dev\",reason=\"QUORUM_LOST\"} 1.0\n",
+                        "quorate_decisions_total{cluster=\"dev\",kind=\"acting\"} 0.0\n",
+                        "quorate_decisions_total{cluster=\"dev\",kind=\"refused\"} 1.0\n",
+                        "quorate_cluster_look_duration_seconds_bucket{cluster=\"dev\",le=\"10.0\"}"
+                                + " 1\n",
+                        "quorate_cluster_look_duration_seconds_count{cluster=\"dev\"} 2\n")
+                .doesNotContain(
+                        "member=\"dev-2\"} 8192", "NOSPACE\",cluster=\"dev\",member=\"dev-3");
+    }
+
+    /// etcd calls a member `default` that was given no name.
+    @Test
+    void membersOfOneNameAreToldApartByTheirIds() throws Exception {
+        var known = KnownCluster.in(root, "dev");
+        var whole = known.whole();
+        var members =
+                whole.members().stream()
+                        .map(MemberView::member)
+                        .map(member ->
+                                new Member(
+                                        member.id(),
+                                        member.name().equals("dev-1") ? "dev-1" : "default",
+                                        member.peerUrls(),
+                                        member.clientUrls(),
+                                        false))
+                        .toList();
+        var list = new Membership(7, 2, true, members);
+        var view = new ClusterView(whole.at(), Optional.of(list), whole.hosts());
+        numbers.begin(known.home()).looked(known.spec(), view, Duration.ofMillis(3));
+
+        var healthy = "quorate_member_healthy{cluster=\"dev\",member=\"%s\"} 1.0\n";
+        assertThat(scrape())
+                .contains(
+                        healthy.formatted("dev-1"),
+                        healthy.formatted("0000000000000002"),
+                        healthy.formatted("0000000000000003"));
+    }
+
+    @Test
+    void tellsOperationsOfTheJournalByKindAndResult() throws Exception {
+        var known = KnownCluster.in(root, "dev");
+        numbers.begin(known.home()).read(known.operations());
+
+        assertThat(scrape())
+                .contains(
+                        "quorate_operations_total{cluster=\"dev\",kind=\"heal\",result=\"done\"}"
+                                + " 1.0\n",
+                        "quorate_operations_total{cluster=\"dev\",kind=\"heal\",result=\"refused\"}"
+                                + " 1.0\n",
+                        "quorate_operation_duration_seconds_count{cluster=\"dev\",kind=\"heal\"}"
+                                + " 2\n",
+                        "quorate_operation_duration_seconds_sum{cluster=\"dev\",kind=\"heal\"}"
+                                + " 8.0\n",
+                        "quorate_operations_open{cluster=\"dev\"} 0.0\n");
+    }
+
+    @Test
+    void tellsHowSafeTheHistoryIs() throws Exception {
+        var known = KnownCluster.in(root, "dev").withBackup();
+        numbers.archives(_ -> Optional.of(KnownCluster.archive()));
+        var told = numbers.begin(known.home());
+        told.looked(known.spec(), known.whole(), Duration.ofMillis(3));
+        told.asked(new StoreProbeResult(false, Optional.of(Duration.ofMillis(-2500))));
+
+        assertThat(scrape())
+                .contains(
+                        "quorate_repo_up{cluster=\"dev\"} 0.0\n",
+                        "quorate_clock_skew_seconds{cluster=\"dev\"} -2.5\n",
+                        "quorate_repo_bytes{cluster=\"dev\"} 65536.0\n",
+                        "quorate_compact_revision{cluster=\"dev\"} 17.0\n",
+                        "quorate_archive_gaps{cluster=\"dev\"} 1.0\n",
+                        "quorate_archive_gap_revisions{cluster=\"dev\"} 5.0\n",
+                        "quorate_archive_upload_failures_total{cluster=\"dev\"} 2.0\n",
+                        "quorate_archive_lineage_mismatch_total{cluster=\"dev\"} 1.0\n",
+                        "quorate_backup_failures_total{cluster=\"dev\"} 3.0\n",
+                        "quorate_verify_failures_total{cluster=\"dev\"} 0.0\n",
+                        "quorate_rto_estimate_seconds{cluster=\"dev\"} 4.2\n",
+                        "quorate_drill_duration_seconds{cluster=\"dev\",phase=\"start\"} 3.0\n",
+                        "quorate_drill_last_passed{cluster=\"dev\"} 0.0\n",
+                        "quorate_drill_last_success_timestamp_seconds{cluster=\"dev\"} "
+                                + seconds("2026-02-22T02:00:00Z"),
+                        "quorate_restore_window_end_timestamp_seconds{cluster=\"dev\"} "
+                                + seconds("2026-03-01T11:59:58Z"),
+                        "quorate_autopilot_enabled{cluster=\"dev\"} 1.0\n");
+
+        known.home()
+                .writeOrders(
+                        new Suspensions(
+                                Optional.of(new Pause("a look", "ops", KnownCluster.NOW)),
+                                Map.of()));
+
+        assertThat(scrape()).contains("quorate_autopilot_enabled{cluster=\"dev\"} 0.0\n");
+    }
+
+    @Test
+    void aStoreThatHangsIsNotUp() throws Exception {
+        var known = KnownCluster.in(root, "dev");
+        numbers.begin(known.home()).asked(new StoreProbeResult(true, Optional.empty()));
+        assertThat(scrape()).contains("quorate_repo_up{cluster=\"dev\"} 1.0\n");
+
+        now = now.plus(Duration.ofMinutes(4));
+
+        assertThat(scrape()).contains("quorate_repo_up{cluster=\"dev\"} 0.0\n");
+    }
+
+    @Test
+    void aSuspectSnapshotIsAnAttemptAndNoSuccess() throws Exception {
+        var known = KnownCluster.in(root, "dev").withBackup();
+        var record = known.home().directory().resolve("records/last-backup.json");
+        Files.writeString(
+                record,
+                """
+                {"format": 1, "id": "y", "revision": 50, "takenAt": "2026-03-01T11:55:00Z",
+                 "storedBytes": 10, "location": "file:///store", "suspect": true, "before": %s}
+                """
+                        .formatted(Files.readString(record)));
+        numbers.begin(known.home());
+
+        assertThat(scrape())
+                .contains(
+                        "quorate_backup_last_success_timestamp_seconds{cluster=\"dev\"} "
+                                + seconds("2026-03-01T11:00:00Z"),
+                        "quorate_backup_last_revision{cluster=\"dev\"} 41.0\n",
+                        "quorate_backup_duration_seconds{cluster=\"dev\"} 1.5\n",
+                        "quorate_backup_last_attempt_timestamp_seconds{cluster=\"dev\"} "
+                                + seconds("2026-03-01T11:55:00Z"));
+    }
+
+    /// As the exposition writes large numbers.
+    private static String seconds(String time) {
+        return Double.toString((double) Instant.parse(time).getEpochSecond());
+    }
+
+    @Test
+    void leavesOutWhatIsNotKnownAndWhatIsGone() throws Exception {
+        numbers.begin(KnownCluster.in(root, "dev").home());
+
+        assertThat(scrape())
+                .contains("quorate_cluster_rounds_failed_total{cluster=\"dev\"} 0.0")
+                .doesNotContain("quorate_cluster_up", "quorate_backup", "quorate_archive");
+
+        numbers.end("dev");
+
+        assertThat(scrape()).contains("quorate_daemon_clusters 0.0").doesNotContain("\"dev\"");
+    }
+
+    @Test
+    void isReadyOnceItWatchesAndHasLookedEverywhere() throws Exception {
+        assertThat(Scrape.get(server, "/healthz").statusCode()).isEqualTo(200);
+        var standingBy = Scrape.get(server, "/readyz");
+        assertThat(standingBy.statusCode()).isEqualTo(503);
+        assertThat(standingBy.body()).contains("standing by");
+
+        numbers.turned(true);
+        var known = KnownCluster.in(root, "dev");
+        var told = numbers.begin(known.home());
+        var early = Scrape.get(server, "/readyz");
+        assertThat(early.statusCode()).isEqualTo(503);
+        assertThat(early.body()).contains("not yet looked at: dev");
+
+        told.looked(known.spec(), known.view(0), Duration.ofMillis(3));
+        assertThat(Scrape.get(server, "/readyz").statusCode()).isEqualTo(200);
+    }
+
+    @Test
+    void isNotAliveWhenItsMainLoopHangs() throws Exception {
+        numbers.turned(true);
+        now = now.plusSeconds(31);
+
+        var health = Scrape.get(server, "/healthz");
+        assertThat(health.statusCode()).isEqualTo(503);
+        assertThat(health.body()).contains("31 s");
+        assertThat(Scrape.get(server, "/readyz").statusCode()).isEqualTo(503);
+
+        numbers.turned(true);
+        assertThat(Scrape.get(server, "/healthz").statusCode()).isEqualTo(200);
+    }
+
+    @Test
+    void answersOnlyWhatIsAskedRightly() throws Exception {
+        assertThat(Scrape.get(server, "/metrics/more").statusCode()).isEqualTo(404);
+        assertThat(Scrape.get(server, "/").body()).contains("/metrics");
+        assertThat(Scrape.ask(server, "/metrics", "POST").statusCode()).isEqualTo(405);
+        var head = Scrape.ask(server, "/metrics", "HEAD");
+        assertThat(head.statusCode()).isEqualTo(200);
+        assertThat(head.body()).isEmpty();
+    }
+}

@@ -1,0 +1,321 @@
+package dev.quorate.manager.control;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.manager.apply.IdentityTemplate;
+import dev.quorate.manager.apply.MemberCertificates;
+import dev.quorate.manager.apply.MemberFlags;
+import dev.quorate.manager.apply.MembershipChanger;
+import dev.quorate.manager.apply.RestoredData;
+import dev.quorate.manager.apply.StepExecutor;
+import dev.quorate.manager.control.Cluster.Request;
+import dev.quorate.manager.control.OperationRunner.Turn;
+import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.host.Host;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.ExpectedOwner;
+import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.observe.Observer;
+import dev.quorate.manager.plan.model.ClusterHistory;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.RemediationState.Suspensions;
+import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.ClusterState;
+import dev.quorate.manager.state.Journal;
+import dev.quorate.manager.state.Journal.Operation;
+import dev.quorate.manager.state.JournalEntry;
+import dev.quorate.manager.state.LockManager.HeldLock;
+import dev.quorate.manager.state.LockManager.Role;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// What operations on one cluster are made with: everything outside this process is behind one of
+/// these, so that the same operations run on real machines and on a model of them.
+public record ClusterContext(
+        ClusterState records,
+        Subject subject,
+        Etcd etcd,
+        Host hosts,
+        FanOut sideBySide,
+        MemberCertificates certificates,
+        Clock clock) {
+    /// What is wanted, and by whom.
+    public interface Subject {
+        ClusterSpec spec() throws IOException;
+
+        /// This manager's identity, as it stands in the records of hosts.
+        String managerUid() throws IOException;
+    }
+
+    String name() {
+        return records.name();
+    }
+
+    ClusterRecord record() throws IOException {
+        return records.record();
+    }
+
+    ClusterSpec spec() throws IOException {
+        return subject.spec();
+    }
+
+    ExpectedOwner owner() throws IOException {
+        return new ExpectedOwner(subject.managerUid(), records.record().uid());
+    }
+
+    Observer observer(ClusterSpec spec) {
+        return new Observer(
+                etcd,
+                hosts,
+                clock,
+                sideBySide,
+                (host, member) -> MemberFlags.running(spec, host, member, certificates));
+    }
+
+    /// @param indexes the highest applied index seen of each member; may grow
+    HistoryBuilder past(Map<MemberId, Long> indexes) throws IOException {
+        return new HistoryBuilder(
+                JournalSummary.of(records.journal().operations()),
+                indexes,
+                records.record().incarnation());
+    }
+
+    /// What a command bases its decisions on. A person who types it knows what they have told the
+    /// daemon.
+    ClusterHistory historyOf(
+            HistoryBuilder past,
+            String id,
+            Intent intent,
+            Instant openedAt,
+            Instant begun,
+            List<JournalEntry> written)
+            throws IOException {
+        return past.with(
+                id,
+                intent,
+                openedAt,
+                begun,
+                written,
+                ConditionTracker.ailments(records),
+                Suspensions.NONE);
+    }
+
+    /// Does what was asked, or goes on with it where it was interrupted before.
+    ///
+    /// @param hold of the role [Role#OPERATION], taken before the specification was changed
+    /// @param binaries of the version that the specification names
+    /// @param rebuilt the data of a restore, for that intent alone
+    public OperationReport run(
+            Request request,
+            HeldLock hold,
+            EtcdBinaries binaries,
+            Optional<RestoredData> rebuilt,
+            OperationListener listener)
+            throws IOException, InterruptedException {
+        var spec = spec();
+        // Also what is seen from now on tells whether the data of a member was set back.
+        var indexes = new TreeMap<>(records.appliedIndexes());
+        var past = past(indexes);
+        var owner = owner();
+        var observer = observer(spec);
+        var patience = new ProbeTimeout(request.intent());
+        var steady = clock.steady();
+        var begun = steady.instant();
+        var opened = open(request, spec, hold);
+        try {
+            return conductor(
+                            spec,
+                            () -> {
+                                var view = observer.observe(spec, owner, patience.deadline());
+                                patience.saw(view);
+                                remember(indexes, view);
+                                return view;
+                            },
+                            Turn.of(hold),
+                            binaries,
+                            rebuilt,
+                            steady,
+                            listener)
+                    .report(
+                            opened.writer(),
+                            (written, _) ->
+                                    historyOf(
+                                            past,
+                                            opened.writer().id(),
+                                            request.intent(),
+                                            opened.at(),
+                                            begun,
+                                            written),
+                            begun.plus(request.timeout()));
+        } finally {
+            ConditionTracker.write(records, indexes);
+        }
+    }
+
+    /// An operation that is being written.
+    ///
+    /// @param at when it was first asked for
+    record Opened(Journal.Writer writer, Instant at) {}
+
+    /// Begins an operation, or goes on with the one that was interrupted: another number of voters
+    /// is another operation.
+    Opened open(Request request, ClusterSpec spec, HeldLock hold) throws IOException {
+        // What an overtaken holder began would be left, and gone on with after all that others have
+        // asked for since.
+        hold.check();
+        var journal = records.journal();
+        var unfinished = journal.open();
+        var members = Optional.of(spec.members()).filter(_ -> request.intent().sizes());
+        var resumed =
+                unfinished
+                        .filter(operation -> operation.intent().equals(request.intent()))
+                        .filter(operation ->
+                                founds(operation.intent())
+                                        || operation.members().isEmpty()
+                                        || operation.members().equals(members));
+        supersede(journal, unfinished.filter(operation -> resumed.isEmpty()), request, hold);
+        var openedAt = resumed.map(Operation::openedAt).orElse(clock.instant());
+        return new Opened(
+                resumed.isPresent()
+                        ? journal.resume(resumed.get(), hold.epoch(), request.person())
+                        : journal.begin(
+                                journal.nextId(request.intent(), openedAt),
+                                request.intent(),
+                                members,
+                                request.person(),
+                                request.what(),
+                                hold.epoch(),
+                                openedAt),
+                openedAt);
+    }
+
+    /// @param steady by which it waits; certificates are dated by the wall's
+    OperationRunner conductor(
+            ClusterSpec spec,
+            OperationRunner.ViewSupplier eyes,
+            Turn turn,
+            EtcdBinaries binaries,
+            Optional<RestoredData> rebuilt,
+            Clock steady,
+            OperationListener listener)
+            throws IOException {
+        var record = records.record();
+        return new OperationRunner(
+                spec,
+                eyes,
+                new StepExecutor(
+                        spec,
+                        new IdentityTemplate(subject.managerUid(), record.name(), record.uid()),
+                        new MembershipChanger(etcd),
+                        hosts,
+                        certificates,
+                        binaries,
+                        rebuilt,
+                        clock),
+                turn,
+                steady,
+                listener);
+    }
+
+    /// Whether the members that it makes are named in it.
+    private static boolean founds(Intent intent) {
+        return intent instanceof Intent.Create || intent instanceof Intent.Restore;
+    }
+
+    /// Whether it makes a cluster live on that was to be destroyed. One that was never founded, or
+    /// whose restore was never proven, must not.
+    private boolean takesBack(Intent intent) throws IOException {
+        return switch (intent) {
+            case Intent.Start _, Intent.Reconcile _, Intent.Repair _ ->
+                    records.record().state() != State.BOOTSTRAPPING;
+            case Intent.Create _,
+                    Intent.Restore _,
+                    Intent.Replace _,
+                    Intent.Remove _,
+                    Intent.Promote _,
+                    Intent.Stop _,
+                    Intent.Restart _,
+                    Intent.MoveLeader _,
+                    Intent.Destroy _ ->
+                    false;
+        };
+    }
+
+    /// To be called before anything is written for what is asked.
+    ///
+    /// @throws OperatorException when another operation was interrupted that has to be ended first
+    public void requireFree(Intent asked) throws IOException {
+        var unfinished =
+                records.journal().open().filter(operation -> !operation.intent().equals(asked));
+        if (unfinished.isPresent()) {
+            var intent = unfinished.get().intent();
+            if (intent instanceof Intent.Destroy
+                    ? !takesBack(asked)
+                    : founds(intent) && !(asked instanceof Intent.Destroy)) {
+                throw unfinished(unfinished.get());
+            }
+        }
+    }
+
+    /// An operation that was interrupted and is not what is asked now: whatever it left half done
+    /// is found by observation and finished or taken back on the way.
+    private void supersede(
+            Journal journal, Optional<Operation> unfinished, Request request, HeldLock hold)
+            throws IOException {
+        if (unfinished.isEmpty()) {
+            return;
+        }
+        requireFree(request.intent());
+        journal.resume(unfinished.get(), hold.epoch(), request.person())
+                .close("superseded by: " + request.what(), clock.instant());
+    }
+
+    private OperatorException unfinished(Operation operation) throws IOException {
+        var verb =
+                switch (operation.intent()) {
+                    case Intent.Destroy _ -> "destroyed";
+                    case Intent.Restore _ -> "restored";
+                    case Intent.Create _,
+                            Intent.Reconcile _,
+                            Intent.Repair _,
+                            Intent.Replace _,
+                            Intent.Remove _,
+                            Intent.Promote _,
+                            Intent.Start _,
+                            Intent.Stop _,
+                            Intent.Restart _,
+                            Intent.MoveLeader _ ->
+                            "created";
+                };
+        return new OperatorException(
+                Failure.REFUSED,
+                ErrorCode.UNFINISHED,
+                "%s is not yet %s: operation %s of %s was interrupted"
+                        .formatted(name(), verb, operation.id(), operation.openedAt()),
+                "Nothing was changed.",
+                operation.intent() instanceof Intent.Destroy && takesBack(new Intent.Reconcile())
+                        ? "quorate cluster destroy %1$s; or take it back: quorate cluster apply -c %1$s"
+                                .formatted(name())
+                        : "run the command that began it again; or give it up: quorate cluster destroy %s"
+                                .formatted(name()));
+    }
+
+    static void remember(Map<MemberId, Long> indexes, ClusterView view) {
+        for (MemberView member : view.members()) {
+            member.answered()
+                    .ifPresent(said ->
+                            indexes.merge(member.member().id(), said.appliedIndex(), Math::max));
+        }
+    }
+}

@@ -1,0 +1,187 @@
+package dev.quorate.manager.control;
+
+import dev.quorate.manager.apply.MembershipChanger;
+import dev.quorate.manager.apply.StepExecutor;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.MemberCondition;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.plan.model.PlanStep.AddLearner;
+import dev.quorate.manager.plan.model.PlanStep.PrepareHost;
+import dev.quorate.manager.plan.model.PlanStep.PromoteLearner;
+import dev.quorate.manager.plan.model.PlanStep.QuarantineData;
+import dev.quorate.manager.plan.model.PlanStep.RecordMemberId;
+import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
+import dev.quorate.manager.plan.model.PlanStep.StartMember;
+import dev.quorate.manager.plan.model.PlanStep.StopMember;
+import dev.quorate.manager.plan.model.RemediationState;
+import dev.quorate.manager.plan.model.RemediationState.Suspensions;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.JournalEntry;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/// What acting unasked has to know of the journal: who has a vote, what a person stopped, and how
+/// often the daemon itself has done something lately.
+///
+/// A step counts from its announcement, and no longer once it is certain that nothing came of it.
+/// Starts of a member count until a person starts it, or another has its place.
+final class RemediationHistory {
+    private final Map<String, List<Instant>> restarts = new HashMap<>();
+    private final Set<String> stopped = new HashSet<>();
+    private final Set<MemberId> voters = new HashSet<>();
+    private final List<Instant> replacements = new ArrayList<>();
+    private final List<Instant> additions = new ArrayList<>();
+    private final Set<MemberId> learners = new HashSet<>();
+    private final Set<MemberId> removed = new HashSet<>();
+    private boolean lastRemovedVoter;
+    private Optional<Integer> applied = Optional.empty();
+
+    /// One that goes on by itself.
+    RemediationHistory copy() {
+        var copy = new RemediationHistory();
+        restarts.forEach((host, times) -> copy.restarts.put(host, new ArrayList<>(times)));
+        copy.stopped.addAll(stopped);
+        copy.voters.addAll(voters);
+        copy.replacements.addAll(replacements);
+        copy.additions.addAll(additions);
+        copy.learners.addAll(learners);
+        copy.removed.addAll(removed);
+        copy.lastRemovedVoter = lastRemovedVoter;
+        copy.applied = applied;
+        return copy;
+    }
+
+    /// @param entries of one operation, in their order
+    void add(Intent intent, List<JournalEntry> entries) {
+        for (var entry : entries) {
+            applied = entry.members().or(() -> applied);
+            if (intent.sizes() && !entry.voters().isEmpty()) {
+                // Whoever has the number that was asked for misses nobody who was removed before.
+                voters.clear();
+                voters.addAll(entry.voters());
+            }
+            entry.step()
+                    .ifPresent(step -> {
+                        switch (entry.type()) {
+                            case INTENT -> announced(intent, step, entry.at());
+                            case DONE -> {
+                                done(intent, step);
+                                exchanged(step, entry.evidence());
+                            }
+                            case FAILED -> {
+                                if (!entry.reason().startsWith(MembershipChanger.ANSWER_LOST)) {
+                                    undone(intent, step);
+                                }
+                            }
+                            case OPENED, CLOSED -> {}
+                        }
+                    });
+        }
+    }
+
+    RemediationState vigil(Map<MemberId, MemberCondition> ailments, Suspensions orders) {
+        return new RemediationState(
+                ailments, restarts, stopped, voters, replacements, additions, orders, applied);
+    }
+
+    private void announced(Intent intent, PlanStep step, Instant at) {
+        var unasked = intent instanceof Intent.Repair;
+        switch (step) {
+            case StartMember start -> {
+                stopped.remove(start.member());
+                if (!unasked) {
+                    restarts.remove(start.host());
+                } else if (start.mode() instanceof PlanStep.StartMode.Resume) {
+                    restarts.computeIfAbsent(start.host(), _ -> new ArrayList<>()).add(at);
+                }
+            }
+            case StopMember stop -> {
+                if (intent instanceof Intent.Stop) {
+                    stopped.add(stop.member());
+                }
+            }
+            case QuarantineData aside -> stopped.remove(aside.member());
+            case PrepareHost permit -> {
+                stopped.remove(permit.member());
+                restarts.remove(permit.host());
+                permit.id().filter(id -> !voters.contains(id)).ifPresent(learners::add);
+            }
+            case RemoveMember remove -> {
+                lastRemovedVoter = mayHaveAVote(remove);
+                voters.remove(remove.id());
+                removed.add(remove.id());
+                if (lastRemovedVoter && unasked) {
+                    replacements.add(at);
+                }
+            }
+            case PromoteLearner promote -> learners.remove(promote.id());
+            case AddLearner _ -> {
+                if (unasked) {
+                    additions.add(at);
+                }
+            }
+            case RecordMemberId _,
+                    PlanStep.MoveLeader _,
+                    PlanStep.PrepareHostForRestore _,
+                    PlanStep.InstallRestoredData _ -> {}
+        }
+    }
+
+    /// Where the journal was lost, or the answer to a promotion, a voter is not known as one. What
+    /// is certainly none: a learner of ours, and one that never told its name.
+    private boolean mayHaveAVote(RemoveMember remove) {
+        return voters.contains(remove.id())
+                || (!learners.contains(remove.id())
+                        && !removed.contains(remove.id())
+                        && !remove.member().equals(remove.id().toString()));
+    }
+
+    private void done(Intent intent, PlanStep step) {
+        if (step instanceof PromoteLearner promote) {
+            voters.add(promote.id());
+            // Members can join, so those before it that never came are no reason to give up. An
+            // addition whose result a manager did not live to write down is among them.
+            if (intent instanceof Intent.Repair) {
+                additions.clear();
+            }
+        }
+        if (step instanceof RecordMemberId latch
+                && (intent instanceof Intent.Create || intent instanceof Intent.Restore)) {
+            voters.add(latch.id());
+        }
+    }
+
+    private void exchanged(PlanStep step, Map<String, String> evidence) {
+        var before = evidence.get(StepExecutor.INSTEAD_OF);
+        if (step instanceof RecordMemberId latch
+                && before != null
+                && voters.remove(MemberId.parse(before))) {
+            voters.add(latch.id());
+            stopped.remove(latch.member());
+        }
+    }
+
+    private void undone(Intent intent, PlanStep step) {
+        var unasked = intent instanceof Intent.Repair;
+        if (step instanceof PromoteLearner promote) {
+            learners.add(promote.id());
+        }
+        if (step instanceof RemoveMember remove && lastRemovedVoter) {
+            voters.add(remove.id());
+            removed.remove(remove.id());
+            if (unasked) {
+                replacements.removeLast();
+            }
+        }
+        if (step instanceof AddLearner && unasked) {
+            additions.removeLast();
+        }
+    }
+}

@@ -1,0 +1,31 @@
+package dev.quorate.manager.etcd.grpc;
+
+import io.netty.handler.codec.http2.Http2SecurityUtil;
+import io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
+import io.netty.handler.ssl.ApplicationProtocolNames;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import io.netty.handler.ssl.SupportedCipherSuiteFilter;
+
+/// What gRPC needs of TLS: the JDK's, agreeing on HTTP/2. gRPC's own set-up first reads every CA
+/// certificate that the JDK trusts, only to learn whether it can negotiate a protocol; that would
+/// be a tenth of the time of a short command.
+final class Http2Tls {
+    private static final ApplicationProtocolConfig HTTP_2 =
+            new ApplicationProtocolConfig(
+                    Protocol.ALPN,
+                    SelectorFailureBehavior.NO_ADVERTISE,
+                    SelectedListenerFailureBehavior.ACCEPT,
+                    ApplicationProtocolNames.HTTP_2);
+
+    private Http2Tls() {}
+
+    static SslContextBuilder configure(SslContextBuilder builder) {
+        return builder.sslProvider(SslProvider.JDK)
+                .ciphers(Http2SecurityUtil.CIPHERS, SupportedCipherSuiteFilter.INSTANCE)
+                .applicationProtocolConfig(HTTP_2);
+    }
+}

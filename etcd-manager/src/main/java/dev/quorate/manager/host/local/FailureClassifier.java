@@ -1,0 +1,186 @@
+package dev.quorate.manager.host.local;
+
+import dev.quorate.manager.host.MemberFailure;
+import dev.quorate.manager.host.MemberFailure.Cause;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/// Reads from the log of an etcd that ended why it did: 3.4 in both its formats, to 3.7.
+///
+/// The log outlives starts, so only what follows the start guard's last word counts. What a running
+/// etcd complains about is no cause of its end; therefore most rules look only at lines after which
+/// etcd exits.
+public final class FailureClassifier {
+    private static final int EVIDENCE_LENGTH_MAX = 400;
+    private static final String STACK_TRACE = ",\"stacktrace\":";
+
+    private static final String STARTING = MemberLog.GUARD + "starting ";
+    private static final String REFUSED = MemberLog.GUARD + "refused: ";
+
+    /// How a line begins: with zap's or capnslog's level, or with what the Go runtime prints when
+    /// it gives up.
+    private static final Pattern TIME = Pattern.compile("\"ts\":\"[^\"]*\",");
+
+    private static final Pattern FATAL =
+            Pattern.compile(
+                    "\\{\"level\":\"(?:fatal|panic|dpanic)\"|\\d{4}-\\d\\d-\\d\\d \\S+ C \\|"
+                            + " |panic: |fatal error: |unexpected fault address ");
+
+    private static final Pattern ERROR =
+            Pattern.compile("\\{\"level\":\"error\"|\\d{4}-\\d\\d-\\d\\d \\S+ E \\| ");
+
+    /// Which lines a rule looks at.
+    private enum Scope {
+        ANY,
+        SEVERE,
+        FATAL
+    }
+
+    /// The first that applies to any line decides: specific causes before those that follow from
+    /// them.
+    ///
+    /// Those for any line go through all of them at each look at a member that has ended. They
+    /// begin with one text, or at the beginning of the line: alternatives that may stand anywhere
+    /// are tried at every character.
+    private static final List<Rule> RULES =
+            List.of(
+                    rule(
+                            Cause.REMOVED,
+                            Scope.ANY,
+                            "the member has been permanently removed from the cluster"),
+                    // A member that has applied its own removal panics, before it gets to say so,
+                    // when it is asked for its status (IsLocalMemberLearner).
+                    rule(
+                            Cause.REMOVED,
+                            Scope.ANY,
+                            "\"removed member\".*\"local-member-id\":\"(\\w+)\""
+                                    + ",\"removed-remote-peer-id\":\"\\1\""),
+                    rule(
+                            Cause.DISK_FULL,
+                            Scope.SEVERE,
+                            "no space left on device|disk quota exceeded"),
+                    rule(Cause.PORT_TAKEN, Scope.FATAL, "bind: address already in use"),
+                    rule(
+                            Cause.PERMISSION,
+                            Scope.FATAL,
+                            "permission denied|operation not permitted|read-only file system"
+                                    // 3.4 leaves out the reason (etcdmain/etcd.go,
+                                    // identifyDataDirOrDie)
+                                    + "|error listing data dir"),
+                    rule(
+                            Cause.CORRUPT,
+                            Scope.FATAL,
+                            "crc mismatch"
+                                    // protobuf-go writes a no-break space now and then, on purpose
+                                    + "|proto:[ \\u00a0](?:illegal|cannot parse|wrong|unexpected)"
+                                    + "|max entry size limit exceeded|unexpected EOF"
+                                    + "|invalid database|checksum error|file size too small"
+                                    + "|no available snapshot|failed to find database snapshot file"
+                                    + "|failed to recover v3 backend from snapshot"
+                                    // raft, log_unstable: the log ends before what was acknowledged
+                                    + "|[Ww]as the raft log corrupted, truncated, or lost"
+                                    // bbolt maps its file: pages are missing
+                                    + "|^unexpected fault address|^fatal error: fault"),
+                    rule(
+                            Cause.TLS_FILES,
+                            Scope.FATAL,
+                            "tls: |x509: |asn1: |\\bPEM\\b|KeyFile and CertFile"
+                                    + "|\\.(?:crt|key|pem): no such file or directory"),
+                    rule(
+                            Cause.CONFIG,
+                            Scope.ANY,
+                            "^(?:flag provided but not defined|invalid (?:boolean )?value "
+                                    + "|bad flag syntax|flag needs an argument)"),
+                    rule(Cause.CONFIG, Scope.ANY, "error verifying flags"),
+                    rule(Cause.CONFIG, Scope.ANY, "failed to verify flags"),
+                    rule(Cause.CONFIG, Scope.ANY, "couldn't find local name"),
+                    rule(Cause.CONFIG, Scope.FATAL, "bind: cannot assign requested address"),
+                    rule(
+                            Cause.CLUSTER_MISMATCH,
+                            Scope.FATAL,
+                            "has already been bootstrapped|error validating peerURLs"
+                                    + "|member count is unequal|unmatched member"),
+                    rule(
+                            Cause.PEERS_UNREACHABLE,
+                            Scope.FATAL,
+                            "could not retrieve cluster information from the given URLs"));
+
+    /// etcd cuts its log at the first record that it cannot read, and goes on (wal/repair.go,
+    /// Repair); when it dies before it has served again, it is from what is missing.
+    private static final Rule REPAIRED =
+            rule(Cause.CORRUPT, Scope.ANY, "\"repaired WAL\"|wal: repaired ");
+
+    private static final Pattern SERVES = Pattern.compile("ready to serve client requests");
+
+    private static final Rule UNKNOWN = rule(Cause.UNKNOWN, Scope.FATAL, "");
+
+    private FailureClassifier() {}
+
+    /// @param log the last lines of the member's log, oldest first; some hundred, since what etcd
+    ///   prints after the reason (its usage, stack traces) is long
+    public static MemberFailure classify(List<String> log) {
+        var lines = sinceLastStart(log);
+        if (!lines.isEmpty() && lines.getFirst().startsWith(REFUSED)) {
+            return new MemberFailure(Cause.REFUSED, evidence(lines.getFirst()));
+        }
+        var severe = lines.stream().filter(FailureClassifier::isSevere).toList();
+        var fatal = severe.stream().filter(line -> FATAL.matcher(line).lookingAt()).toList();
+        var byScope = Map.of(Scope.ANY, lines, Scope.SEVERE, severe, Scope.FATAL, fatal);
+        return RULES.stream()
+                .flatMap(rule -> rule.firstOf(byScope).stream())
+                .findFirst()
+                .or(() -> {
+                    var unknown = UNKNOWN.firstOf(byScope);
+                    return unknown.isEmpty()
+                            ? unknown
+                            : REPAIRED.firstOf(byScope)
+                                    .filter(_ ->
+                                            lines.stream().noneMatch(FailureClassifier::serves))
+                                    .or(() -> unknown);
+                })
+                .orElse(MemberFailure.NONE);
+    }
+
+    private static boolean serves(String line) {
+        return SERVES.matcher(line).find();
+    }
+
+    private static boolean isSevere(String line) {
+        return ERROR.matcher(line).lookingAt() || FATAL.matcher(line).lookingAt();
+    }
+
+    private static List<String> sinceLastStart(List<String> log) {
+        for (var index = log.size() - 1; index >= 0; index--) {
+            if (log.get(index).startsWith(STARTING) || log.get(index).startsWith(REFUSED)) {
+                return log.subList(index, log.size());
+            }
+        }
+        return log;
+    }
+
+    private static String evidence(String line) {
+        var stack = line.indexOf(STACK_TRACE);
+        var whole = stack < 0 ? line : line.substring(0, stack) + "}";
+        // What is the same each time must read the same.
+        var text = TIME.matcher(whole).replaceFirst("");
+        return text.length() <= EVIDENCE_LENGTH_MAX
+                ? text
+                : text.substring(0, EVIDENCE_LENGTH_MAX) + "...";
+    }
+
+    private static Rule rule(Cause cause, Scope scope, String text) {
+        return new Rule(cause, scope, Pattern.compile(text));
+    }
+
+    private record Rule(Cause cause, Scope scope, Pattern text) {
+        Optional<MemberFailure> firstOf(Map<Scope, List<String>> lines) {
+            return lines.getOrDefault(scope, List.of()).stream()
+                    .filter(line -> text.matcher(line).find())
+                    .findFirst()
+                    .map(line -> new MemberFailure(cause, evidence(line)));
+        }
+    }
+}

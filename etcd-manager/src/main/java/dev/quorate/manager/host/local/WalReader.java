@@ -1,0 +1,168 @@
+package dev.quorate.manager.host.local;
+
+import dev.quorate.manager.host.HostFacts.Writer;
+import dev.quorate.manager.spec.value.MemberId;
+
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// Whose the raft log of a member is and how far it goes, read from its files. etcd's own programs
+/// tell it of a running member alone; whether one may run at all has to be known before.
+///
+/// A segment is called after its number and the index of its first entry. It is a sequence of
+/// frames: eight bytes of length, little endian, whose highest byte tells the padding, then a
+/// record {1: type, 2: crc, 3: data}; the rest of the file is zero. The second frame of each is {1:
+/// member, 2: cluster} (`server/storage/wal`, 3.4 to 3.7).
+final class WalReader {
+    private static final Pattern SEGMENT = Pattern.compile("[0-9a-f]{16}-([0-9a-f]{16})\\.wal");
+    private static final int HEADER_BYTES_MAX = 64;
+    private static final int HEAD_BYTES = 256;
+    private static final long LENGTH_MASK = 0x00ff_ffff_ffff_ffffL;
+
+    private static final long METADATA = 1;
+    private static final long ENTRY = 2;
+    private static final long SNAPSHOT = 5;
+
+    private WalReader() {}
+
+    /// The index of the last entry, or of a snapshot that replaced it; empty when there is no log,
+    /// or none that is understood here.
+    static OptionalLong lastIndex(Path wal) throws IOException {
+        var last = lastSegment(wal);
+        return last.isEmpty() ? OptionalLong.empty() : OptionalLong.of(lastIndexIn(last.get()));
+    }
+
+    /// Who has written it; empty when there is no log, or none that is understood here.
+    static Optional<Writer> writer(Path wal) throws IOException {
+        var last = lastSegment(wal);
+        return last.isEmpty() ? Optional.empty() : writerOf(last.get());
+    }
+
+    private static Optional<Writer> writerOf(Path segment) throws IOException {
+        try (var in = Files.newInputStream(segment)) {
+            var head = ByteBuffer.wrap(in.readNBytes(HEAD_BYTES)).order(ByteOrder.LITTLE_ENDIAN);
+            while (head.remaining() > Long.BYTES) {
+                var bytes = (int) Math.min(frameBytes(head.getLong()), head.remaining());
+                var record = head.slice(head.position(), bytes);
+                if (type(record) == METADATA) {
+                    var member = number(record, 1, 0);
+                    var cluster = number(record, 2, 0);
+                    return member == 0 || cluster == 0
+                            ? Optional.empty()
+                            : Optional.of(new Writer(new MemberId(member), cluster));
+                }
+                head.position(head.position() + bytes);
+            }
+            return Optional.empty();
+        }
+    }
+
+    /// Where a log ends; empty as for [#lastIndex].
+    static Optional<Path> lastSegment(Path wal) throws IOException {
+        try (Stream<Path> files = Files.list(wal)) {
+            return files.filter(file -> SEGMENT.matcher(name(file)).matches())
+                    .max(java.util.Comparator.comparing(WalReader::name));
+        }
+    }
+
+    private static String name(Path file) {
+        return Objects.toString(file.getFileName());
+    }
+
+    private static long firstIndex(Path segment) {
+        var matcher = SEGMENT.matcher(name(segment));
+        if (!matcher.matches()) {
+            throw new IllegalArgumentException(segment + " is no segment");
+        }
+        return Long.parseUnsignedLong(matcher.group(1), 16);
+    }
+
+    /// That of the segments before it while it holds no entry.
+    static long lastIndexIn(Path segment) throws IOException {
+        var last = Math.max(0, firstIndex(segment) - 1);
+        try (var in = new DataInputStream(new BufferedInputStream(Files.newInputStream(segment)))) {
+            while (true) {
+                var field = Long.reverseBytes(in.readLong());
+                if (field == 0) {
+                    return last;
+                }
+                var bytes = frameBytes(field);
+                var header = in.readNBytes((int) Math.min(bytes, HEADER_BYTES_MAX));
+                last = after(last, ByteBuffer.wrap(header));
+                in.skipNBytes(bytes - header.length);
+            }
+        } catch (EOFException end) {
+            return last;
+        }
+    }
+
+    private static long frameBytes(long field) {
+        var padding = field < 0 ? (field >>> 56) & 0x7 : 0;
+        return (field & LENGTH_MASK) + padding;
+    }
+
+    private static long after(long last, ByteBuffer record) {
+        var type = type(record);
+        return type == ENTRY
+                ? number(record, 3, last)
+                : type == SNAPSHOT ? Math.max(last, number(record, 1, last)) : last;
+    }
+
+    /// What a record is, whose data is then next in the buffer; 0 when that cannot be told.
+    private static long type(ByteBuffer record) {
+        var type = 0L;
+        while (record.remaining() > 1) {
+            var tag = record.get();
+            switch (tag) {
+                case 0x08 -> type = varint(record);
+                case 0x10 -> varint(record);
+                case 0x1a -> {
+                    varint(record);
+                    return type;
+                }
+                default -> {
+                    return 0;
+                }
+            }
+        }
+        return 0;
+    }
+
+    /// A numeric field of the message that follows; the fields before it are numbers as well.
+    private static long number(ByteBuffer message, int field, long otherwise) {
+        while (message.remaining() > 1) {
+            var tag = message.get();
+            if ((tag & 0x7) != 0) {
+                return otherwise;
+            }
+            var value = varint(message);
+            if (tag >> 3 == field) {
+                return value;
+            }
+        }
+        return otherwise;
+    }
+
+    private static long varint(ByteBuffer from) {
+        var value = 0L;
+        for (var shift = 0; shift < 64 && from.hasRemaining(); shift += 7) {
+            var next = from.get();
+            value |= (long) (next & 0x7f) << shift;
+            if (next >= 0) {
+                return value;
+            }
+        }
+        return value;
+    }
+}

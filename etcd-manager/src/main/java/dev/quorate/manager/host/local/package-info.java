@@ -1,0 +1,5 @@
+/// Runs members as processes on this machine.
+@NullMarked
+package dev.quorate.manager.host.local;
+
+import org.jspecify.annotations.NullMarked;

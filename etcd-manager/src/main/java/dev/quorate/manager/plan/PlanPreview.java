@@ -1,0 +1,144 @@
+package dev.quorate.manager.plan;
+
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.plan.model.ClusterHistory;
+import dev.quorate.manager.plan.model.ClusterHistory.Join;
+import dev.quorate.manager.plan.model.ClusterHistory.OpenOperation;
+import dev.quorate.manager.plan.model.Decision;
+import dev.quorate.manager.plan.model.Decision.Converged;
+import dev.quorate.manager.plan.model.Decision.Proceed;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.model.Decision.Wait;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.Intent.Placement;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.plan.model.PlanStep.AddLearner;
+import dev.quorate.manager.plan.model.PlanStep.StartMember;
+import dev.quorate.manager.spec.ClusterSpec;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// A whole plan, for people: every step that the planner would take if each did what it is meant to
+/// do. What is carried out is decided step by step on what is then observed.
+///
+/// @param steps with reason and quorum arithmetic, in order
+/// @param end [Converged], or the [Refuse] that stops it
+public record PlanPreview(List<Proceed> steps, Decision end) {
+    /// More steps than the longest real plan (1 to 7 members: about 30).
+    private static final int STEPS_MAX = 200;
+
+    public PlanPreview {
+        steps = List.copyOf(steps);
+    }
+
+    public static PlanPreview of(
+            ClusterSpec spec, ClusterView view, ClusterHistory history, Instant now) {
+        var planner = new Planner();
+        var steps = new ArrayList<Proceed>();
+        var seen = view;
+        var known = history;
+        for (int round = 0; round < STEPS_MAX; round++) {
+            switch (planner.decide(spec, seen, known, now)) {
+                case Proceed proceed -> {
+                    steps.add(proceed);
+                    known = remembering(known, seen, proceed.step());
+                    seen = StepSimulator.after(seen, proceed.step());
+                }
+                case Wait wait -> {
+                    var settled = StepSimulator.settled(seen);
+                    if (settled.equals(seen)) {
+                        return new PlanPreview(steps, wait);
+                    }
+                    seen = settled;
+                }
+                case Converged converged -> {
+                    return new PlanPreview(steps, converged);
+                }
+                case Refuse refuse -> {
+                    return new PlanPreview(steps, refuse);
+                }
+            }
+        }
+        throw new IllegalStateException("a plan of more than " + STEPS_MAX + " steps: " + steps);
+    }
+
+    /// The plan of a cluster that nobody has begun to make. Its hosts have to be empty, so they are
+    /// taken to be.
+    public static PlanPreview ofNew(ClusterSpec spec, List<Placement> placements, Instant now) {
+        var create = new Intent.Create(spec.name(), placements);
+        var hosts = spec.hosts().stream().map(HostView::empty).toList();
+        var open = new OpenOperation("preview", create, now, now, Map.of());
+        return of(
+                spec,
+                new ClusterView(now, Optional.empty(), hosts),
+                new ClusterHistory(Optional.of(open), List.of(), Map.of(), 0, create.incarnation()),
+                now);
+    }
+
+    /// A step in a few words. An id that etcd has yet to choose is not made up.
+    public static String summary(PlanStep step) {
+        return step instanceof PlanStep.RecordMemberId latch && StepSimulator.projected(latch.id())
+                ? "latch %s under the id that etcd gives it".formatted(latch.member())
+                : step.summary();
+    }
+
+    private static ClusterHistory remembering(
+            ClusterHistory history, ClusterView view, PlanStep step) {
+        return switch (step) {
+            case AddLearner add -> {
+                var joins = new ArrayList<>(history.joins());
+                joins.add(
+                        new Join(
+                                add.host(),
+                                add.member(),
+                                add.peerUrl(),
+                                Optional.of(StepSimulator.projectedId(view))));
+                yield new ClusterHistory(
+                        history.open(),
+                        joins,
+                        history.appliedIndexes(),
+                        history.namesUsed() + 1,
+                        history.incarnation(),
+                        history.vigil());
+            }
+            case StartMember start ->
+                    new ClusterHistory(
+                            history.open().map(open -> counting(open, start.host())),
+                            history.joins(),
+                            history.appliedIndexes(),
+                            history.namesUsed(),
+                            history.incarnation(),
+                            history.vigil());
+            case PlanStep.RemoveMember remove ->
+                    new ClusterHistory(
+                            history.open(),
+                            history.joins(),
+                            history.appliedIndexes(),
+                            history.namesUsed(),
+                            history.incarnation(),
+                            history.vigil().without(remove.id()));
+            case PlanStep.PrepareHost _,
+                    PlanStep.PrepareHostForRestore _,
+                    PlanStep.InstallRestoredData _,
+                    PlanStep.RecordMemberId _,
+                    PlanStep.StopMember _,
+                    PlanStep.PromoteLearner _,
+                    PlanStep.MoveLeader _,
+                    PlanStep.QuarantineData _ ->
+                    history;
+        };
+    }
+
+    private static OpenOperation counting(OpenOperation open, String host) {
+        var starts = new HashMap<>(open.starts());
+        starts.merge(host, 1, Integer::sum);
+        return new OpenOperation(
+                open.id(), open.intent(), open.openedAt(), open.lastEffectAt(), starts);
+    }
+}

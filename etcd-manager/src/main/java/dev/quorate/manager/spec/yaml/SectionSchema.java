@@ -1,0 +1,164 @@
+package dev.quorate.manager.spec.yaml;
+
+import static java.util.Map.entry;
+
+import dev.quorate.manager.spec.value.DidYouMean;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// A mapping of a specification: the keys that it may have, and those that are understood but come
+/// with a later version. A later key is refused and never skipped: who asks for encryption must not
+/// get plain backups.
+///
+/// @param later what each such key is about
+public record SectionSchema(String place, List<String> keys, Map<String, String> later) {
+    public static final SectionSchema DOCUMENT =
+            new SectionSchema(
+                    "the document", List.of("apiVersion", "kind", "metadata", "spec"), Map.of());
+
+    public static final SectionSchema METADATA =
+            new SectionSchema("metadata", List.of("name"), Map.of());
+
+    public static final SectionSchema SPEC =
+            new SectionSchema(
+                    "spec",
+                    List.of(
+                            "version",
+                            "members",
+                            "hosts",
+                            "etcd",
+                            "tls",
+                            "replacement",
+                            "backup",
+                            "objectives",
+                            "drills"),
+                    Map.ofEntries(
+                            entry("ssh", "members on other machines"),
+                            entry("endpoints", "an adopted cluster")));
+
+    public static final SectionSchema HOST =
+            new SectionSchema(
+                    "spec.hosts[]",
+                    List.of(
+                            "name",
+                            "address",
+                            "zone",
+                            "local",
+                            "clientPort",
+                            "peerPort",
+                            "dataDir"),
+                    Map.of("ssh", "members on other machines"));
+
+    public static final SectionSchema ETCD =
+            new SectionSchema(
+                    "spec.etcd",
+                    List.of("dataDir", "clientPort", "peerPort", "quota", "flags"),
+                    Map.of());
+
+    public static final SectionSchema TLS =
+            new SectionSchema("spec.tls", List.of("leafValidity", "caValidity"), Map.of());
+
+    public static final SectionSchema REPLACEMENT =
+            new SectionSchema(
+                    "spec.replacement", List.of("automatic", "grace", "maxPerDay"), Map.of());
+
+    public static final SectionSchema GRACE =
+            new SectionSchema("spec.replacement.grace", List.of("dataLost", "hostLost"), Map.of());
+
+    public static final SectionSchema BACKUP =
+            new SectionSchema(
+                    "spec.backup",
+                    List.of(
+                            "store",
+                            "s3",
+                            "snapshots",
+                            "archive",
+                            "encryption",
+                            "escrow",
+                            "retention",
+                            "verification"),
+                    Map.of());
+
+    public static final SectionSchema SNAPSHOTS =
+            new SectionSchema("spec.backup.snapshots", List.of("cron", "timeZone"), Map.of());
+
+    public static final SectionSchema ARCHIVE =
+            new SectionSchema("spec.backup.archive", List.of("flushEvery", "flushBytes"), Map.of());
+
+    public static final SectionSchema VERIFICATION =
+            new SectionSchema(
+                    "spec.backup.verification", List.of("cron", "timeZone", "share"), Map.of());
+
+    public static final SectionSchema OBJECTIVES =
+            new SectionSchema("spec.objectives", List.of("rpo", "rto"), Map.of());
+
+    public static final SectionSchema DRILLS =
+            new SectionSchema("spec.drills", List.of("cron", "timeZone"), Map.of());
+
+    public static final SectionSchema ENCRYPTION =
+            new SectionSchema("spec.backup.encryption", List.of("recipients"), Map.of());
+
+    public static final SectionSchema ESCROW =
+            new SectionSchema("spec.backup.escrow", List.of("recipients"), Map.of());
+
+    public static final SectionSchema S3 =
+            new SectionSchema(
+                    "spec.backup.s3",
+                    List.of("endpoint", "region", "pathStyle", "caFile"),
+                    Map.of());
+
+    public static final SectionSchema RETENTION =
+            new SectionSchema(
+                    "spec.backup.retention",
+                    List.of("keep", "window", "daily", "weekly"),
+                    Map.ofEntries(
+                            entry("hourly", "retention by calendar"),
+                            entry("monthly", "retention by calendar"),
+                            entry("yearly", "retention by calendar")));
+
+    public static final List<SectionSchema> ALL =
+            List.of(
+                    DOCUMENT,
+                    METADATA,
+                    SPEC,
+                    HOST,
+                    ETCD,
+                    TLS,
+                    REPLACEMENT,
+                    GRACE,
+                    BACKUP,
+                    S3,
+                    SNAPSHOTS,
+                    ARCHIVE,
+                    ENCRYPTION,
+                    ESCROW,
+                    RETENTION,
+                    VERIFICATION,
+                    OBJECTIVES,
+                    DRILLS);
+
+    String keysRemedy() {
+        return "write " + place + " as a mapping with " + String.join(", ", keys);
+    }
+
+    /// What to do about a key that is none of this part's.
+    String remedyFor(String unknown) {
+        var all = Stream.concat(keys.stream(), later.keySet().stream()).toList();
+        return new DidYouMean(unknown)
+                .among(all)
+                .map("did you mean %s?"::formatted)
+                .or(() -> elsewhere(unknown).map("it belongs under %s"::formatted))
+                .orElseGet(() -> "keys of %s are %s".formatted(place, String.join(", ", keys)));
+    }
+
+    private static Optional<String> elsewhere(String key) {
+        return ALL.stream()
+                .filter(part -> part.keys.contains(key) || part.later.containsKey(key))
+                .map(SectionSchema::place)
+                .min(Comparator.comparingInt(String::length));
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.manager.apply;
-
-import org.jspecify.annotations.NullMarked;

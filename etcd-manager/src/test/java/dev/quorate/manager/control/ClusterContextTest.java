@@ -1,0 +1,228 @@
+package dev.quorate.manager.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.manager.control.Cluster.Request;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.release.EtcdBinary;
+import dev.quorate.manager.release.ReleaseOrigin;
+import dev.quorate.manager.release.Sha256;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.local.FreePorts;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.Journal.Operation;
+import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.file.StateDirectory;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+
+class ClusterContextTest {
+    /// The daemon keeps to the number that the journal tells.
+    @Test
+    void anotherNumberOfVotersIsAnotherOperation(@TempDir Path directory) throws Exception {
+        var spec = spec(directory);
+        var scale = request(new Intent.Reconcile());
+
+        try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
+                var hold = cluster.lock(Role.OPERATION, "scale", "ann")) {
+            var works = cluster.context();
+            var first = works.open(scale, spec, hold).writer().id();
+            assertThat(works.open(scale, spec, hold).writer().id()).isEqualTo(first);
+            works.open(scale, spec.withMembers(5), hold);
+
+            assertThat(cluster.state().journal().operations())
+                    .extracting(Operation::members, Operation::closed)
+                    .containsExactly(tuple(Optional.of(3), true), tuple(Optional.of(5), false));
+        }
+    }
+
+    /// A person who was away does not know how it ended.
+    @Test
+    void whoEndsWhatAnotherBeganIsWrittenDown(@TempDir Path directory) throws Exception {
+        var spec = spec(directory);
+        var intent = new Intent.Reconcile();
+
+        try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
+                var hold = cluster.lock(Role.OPERATION, "scale", "ann")) {
+            var works = cluster.context();
+            works.open(request(intent), spec, hold);
+            var goingOn =
+                    new Request(intent, "it", ClusterReconciler.PERSON, Duration.ofMinutes(1));
+            works.open(goingOn, spec, hold).writer().close("3 voters serve", Instant.now());
+
+            assertThat(cluster.state().journal().operations())
+                    .extracting(Operation::person, Operation::endedBy)
+                    .containsExactly(tuple("ann", ClusterReconciler.PERSON));
+        }
+    }
+
+    /// Else the daemon would go on with it, and take back what others have asked for since.
+    @Test
+    void whoWasOvertakenBeginsNothing(@TempDir Path directory) throws Exception {
+        var spec = spec(directory);
+
+        try (var cluster = clusters(directory).prepare(spec, "", Optional.empty())) {
+            var overtaken = cluster.lock(Role.OPERATION, "scale", "ann");
+            overtaken.close();
+            try (var _ = cluster.lock(Role.OPERATION, "scale", "bob")) {
+                assertThatThrownBy(() ->
+                                cluster.context()
+                                        .open(request(new Intent.Reconcile()), spec, overtaken))
+                        .isInstanceOfSatisfying(
+                                OperatorException.class,
+                                late -> assertThat(late.code()).isEqualTo(ErrorCode.LOCK_LOST));
+            }
+
+            assertThat(cluster.state().journal().operations()).isEmpty();
+        }
+    }
+
+    /// Who was refused may have written another number into the specification before.
+    @Test
+    void aFoundingThatWasInterruptedGoesOnAndLetsNothingElseBegin(@TempDir Path directory)
+            throws Exception {
+        var spec = spec(directory);
+        var create = request(new Intent.Create("c-1", ClusterRegistry.placements(spec)));
+
+        try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
+                var hold = cluster.lock(Role.OPERATION, "create", "ann")) {
+            var works = cluster.context();
+            var begun = works.open(create, spec, hold).writer().id();
+
+            assertThatThrownBy(() -> works.requireFree(new Intent.Reconcile()))
+                    .isInstanceOfSatisfying(
+                            OperatorException.class,
+                            refused -> assertThat(refused.code()).isEqualTo(ErrorCode.UNFINISHED));
+            works.requireFree(create.intent());
+            works.requireFree(new Intent.Destroy());
+            assertThat(works.open(create, spec.withMembers(5), hold).writer().id())
+                    .isEqualTo(begun);
+        }
+    }
+
+    @Test
+    void aDestructionThatWasInterruptedCanBeTakenBack(@TempDir Path directory) throws Exception {
+        var spec = spec(directory);
+
+        try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
+                var hold = cluster.lock(Role.OPERATION, "destroy", "ann")) {
+            var works = cluster.context();
+            works.open(request(new Intent.Destroy()), spec, hold);
+            assertThatThrownBy(() -> works.requireFree(new Intent.Reconcile()))
+                    .as("it was never founded")
+                    .isInstanceOf(OperatorException.class);
+
+            cluster.state().write(cluster.record().in(State.DESTROYING));
+            assertThatThrownBy(() -> works.requireFree(new Intent.Restart(List.of("h1"), false)))
+                    .isInstanceOfSatisfying(
+                            OperatorException.class,
+                            refused ->
+                                    assertThat(refused.remedy())
+                                            .contains("quorate cluster apply -c c"));
+            works.open(request(new Intent.Reconcile()), spec, hold);
+
+            assertThat(cluster.state().journal().operations())
+                    .extracting(Operation::closed)
+                    .containsExactly(true, false);
+        }
+    }
+
+    /// It may have stood still, and been overtaken.
+    @Test
+    void aCommandForgetsNothingOfWhatOthersHaveSeenMeanwhile(@TempDir Path directory)
+            throws Exception {
+        var spec = spec(directory);
+        var member = new MemberId(1);
+
+        try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
+                var hold = cluster.lock(Role.OPERATION, "destroy", "ann")) {
+            var home = cluster.state();
+            home.writeAppliedIndexes(Map.of(member, 7L));
+            var works = cluster.context();
+            // Who this manager is, is asked once the command has read how far members were.
+            var meanwhile =
+                    new ClusterContext.Subject() {
+                        @Override
+                        public ClusterSpec spec() {
+                            return spec;
+                        }
+
+                        @Override
+                        public String managerUid() throws IOException {
+                            home.writeAppliedIndexes(Map.of(member, 9L));
+                            return "manager-1";
+                        }
+                    };
+            new ClusterContext(
+                            home,
+                            meanwhile,
+                            works.etcd(),
+                            works.hosts(),
+                            works.sideBySide(),
+                            works.certificates(),
+                            works.clock())
+                    .run(
+                            request(new Intent.Destroy()),
+                            hold,
+                            binaries(directory),
+                            Optional.empty(),
+                            OperationListener.none());
+
+            assertThat(home.appliedIndexes()).isEqualTo(Map.of(member, 9L));
+        }
+    }
+
+    private static EtcdBinaries binaries(Path directory) {
+        var digest = new Sha256("0".repeat(64));
+        return new EtcdBinaries(
+                EtcdVersion.DEFAULT,
+                directory,
+                ReleaseOrigin.IMPORTED,
+                "nowhere",
+                Map.of(
+                        EtcdBinary.ETCD,
+                        digest,
+                        EtcdBinary.ETCDCTL,
+                        digest,
+                        EtcdBinary.ETCDUTL,
+                        digest));
+    }
+
+    private static Request request(Intent intent) {
+        return new Request(intent, "it", "ann", Duration.ofMinutes(1));
+    }
+
+    private static ClusterSpec spec(Path directory) throws IOException {
+        return new LocalClusterSpec(FreePorts.of(directory), Set.of())
+                .create("c", 3, EtcdVersion.DEFAULT, directory.resolve("data"));
+    }
+
+    private static ClusterRegistry clusters(Path directory) throws IOException {
+        var begun = Instant.now();
+        var looks = new AtomicLong();
+        InstantSource clock = () -> begun.plusMillis(looks.incrementAndGet());
+        return new ClusterRegistry(
+                StateDirectory.open(directory.resolve("home")), clock, new Random(1));
+    }
+}

@@ -1,0 +1,197 @@
+package dev.quorate.manager.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import dev.quorate.OperatorException;
+import dev.quorate.certs.ClusterPki;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.local.FreePorts;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.local.PortPair;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.manager.state.file.StateDirectory;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+
+class ClusterRegistryTest {
+    @TempDir Path directory;
+
+    private StateDirectory home;
+    private ClusterSpec spec;
+
+    @BeforeEach
+    void setUp() throws IOException {
+        home = StateDirectory.open(directory);
+        spec =
+                new LocalClusterSpec(FreePorts.of(directory), Set.of())
+                        .create("c", 1, EtcdVersion.DEFAULT, directory.resolve("data"));
+    }
+
+    @Test
+    void aNewClusterHasTheUsualPlaceForItsBackups() throws Exception {
+        assertThat(prepare().backup().store()).isEmpty();
+    }
+
+    @Test
+    void aNewClusterLeavesTheBackupsOfAnEarlierOneOfItsNameAlone() throws Exception {
+        prepare();
+        Files.createDirectories(home.store().resolve("c"));
+        destroy();
+
+        assertThat(prepare().backup().store())
+                .contains(new StoreAddress.Directory(directory.resolve("store-2")));
+    }
+
+    @Test
+    void aFileThatNamesNoStoreLeavesTheOneThatItsClusterWasGiven() throws Exception {
+        prepare();
+        Files.createDirectories(home.store().resolve("c"));
+        destroy();
+        var given = prepare();
+
+        assertThat(clusters().keepingItsPlace(spec, given)).isEqualTo(given);
+        assertThat(clusters().keepingItsPlace(spec, spec)).isEqualTo(spec);
+    }
+
+    /// Its clients are to trust the one that is restored in its place.
+    @Test
+    void theAuthoritiesOfADestroyedClusterServeTheNextOfItsName() throws Exception {
+        prepare();
+        var own = home.cluster("c").orElseThrow().pki();
+        var authority = ClusterPki.open(own).peerAuthorityCertificate();
+        destroy();
+
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(() ->
+                        clusters().prepare(spec, "", Optional.of(directory.resolve("nowhere"))));
+        assertThat(home.cluster("c")).as("nothing was changed").isPresent();
+        try (var next = clusters().prepare(spec, "", Optional.of(own))) {
+            assertThat(next.pki().peerAuthorityCertificate()).isEqualTo(authority);
+        }
+    }
+
+    /// A restore that found no room is asked for again, and now with `--ca`.
+    @Test
+    void otherAuthoritiesThanAClusterWasRecordedWithAreRefusedAndNotPassedOver() throws Exception {
+        prepare();
+        var others = directory.resolve("others");
+        var validity = new ClusterPki.Validity(spec.tls().caValidity(), spec.tls().leafValidity());
+        ClusterPki.create(others, "old", validity, Instant.now());
+        var wanted = spec.withFlags(Map.of());
+
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(() -> clusters().prepare(wanted, "", Optional.of(others)))
+                .satisfies(refused ->
+                        assertThat(refused.remedy()).endsWith("quorate cluster destroy c"));
+        try (var cluster = clusters().open("c")) {
+            assertThat(cluster.spec()).isEqualTo(spec);
+        }
+
+        var own = home.cluster("c").orElseThrow().pki();
+        try (var cluster = clusters().prepare(wanted, "", Optional.of(own))) {
+            assertThat(cluster.spec()).isEqualTo(wanted);
+        }
+    }
+
+    /// Ports are chosen before a person is asked, who may take their time.
+    @Test
+    void aNewHostDoesNotTakeThePortsThatAnotherClusterHasGotMeanwhile() throws Exception {
+        prepare();
+        var chosen = choosingTheSame();
+        var wanted = chosen.withMoreLocalHosts(spec, 1, directory.resolve("data"));
+        var other = chosen.create("other", 1, EtcdVersion.DEFAULT, directory.resolve("other"));
+
+        try (var cluster = clusters().open("c")) {
+            clusters().prepare(other, "", Optional.empty()).close();
+            assertThatExceptionOfType(OperatorException.class)
+                    .isThrownBy(() -> clusters().change(cluster, wanted))
+                    .withMessageContaining("new host local-2 belongs to cluster other");
+            assertThat(cluster.spec()).isEqualTo(spec);
+
+            clusters().change(cluster, spec.withFlags(Map.of()));
+            assertThat(cluster.spec()).isEqualTo(spec.withFlags(Map.of()));
+        }
+    }
+
+    @Test
+    void anotherClusterThatCannotBeReadKeepsNobodyFromAddingAHost() throws Exception {
+        prepare();
+        var chosen = choosingTheSame();
+        var wanted = chosen.withMoreLocalHosts(spec, 1, directory.resolve("data"));
+        var other = chosen.create("other", 1, EtcdVersion.DEFAULT, directory.resolve("other"));
+        clusters().prepare(other, "", Optional.empty()).close();
+        var file = home.cluster("other").orElseThrow().specFile();
+        Files.writeString(file, "half of a line");
+
+        try (var cluster = clusters().open("c")) {
+            clusters().change(cluster, wanted);
+
+            assertThat(cluster.spec().hosts()).hasSize(2);
+        }
+        assertThatExceptionOfType(OperatorException.class)
+                .as("who chooses free ports has to know all that are taken")
+                .isThrownBy(() -> clusters().specifications())
+                .withMessageContaining("the ports of cluster other")
+                .satisfies(unknown ->
+                        assertThat(unknown.remedy()).contains("correct " + file, "-f FILE"));
+        assertThat(clusters().readableSpecifications())
+                .as("a drill is over in minutes")
+                .extracting(ClusterSpec::name)
+                .containsExactly("c");
+    }
+
+    @Test
+    void aDrillOwnsItsPortsLikeAnyCluster() throws Exception {
+        prepare();
+        var drill = choosingTheSame().create("c", 1, EtcdVersion.DEFAULT, directory.resolve("d"));
+        var place = StateDirectory.open(DurableFile.directory(home.drills().resolve("c")));
+        new ClusterRegistry(place, InstantSource.system(), new Random(1))
+                .prepare(drill, "", Optional.empty())
+                .close();
+
+        assertThat(clusters().specifications())
+                .extracting(ClusterSpec::hosts)
+                .containsExactly(spec.hosts(), drill.hosts());
+        assertThat(clusters().readableSpecifications())
+                .extracting(ClusterSpec::hosts)
+                .containsExactly(spec.hosts(), drill.hosts());
+    }
+
+    private LocalClusterSpec choosingTheSame() {
+        return new LocalClusterSpec(
+                (_, _) -> List.of(new PortPair(20_001, 20_002)),
+                LocalClusterSpec.portsOf(List.of(spec)));
+    }
+
+    private ClusterRegistry clusters() {
+        return new ClusterRegistry(home, InstantSource.system(), new Random(1));
+    }
+
+    private ClusterSpec prepare() throws IOException {
+        try (var cluster = clusters().prepare(spec, "", Optional.empty())) {
+            return cluster.spec();
+        }
+    }
+
+    private void destroy() throws IOException {
+        var cluster = home.cluster("c").orElseThrow();
+        cluster.write(cluster.record().in(State.DESTROYED));
+    }
+}

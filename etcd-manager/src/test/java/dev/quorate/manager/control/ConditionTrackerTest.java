@@ -1,0 +1,62 @@
+package dev.quorate.manager.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import dev.quorate.OperatorException;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.file.StateDirectory;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+
+/// How far each member was seen to be tells one whose data was set back.
+class ConditionTrackerTest {
+    private static final MemberId ONE = new MemberId(1);
+    private static final MemberId OTHER = new MemberId(2);
+
+    @TempDir private Path directory;
+    private FileClusterState home;
+    private Path file;
+
+    @BeforeEach
+    void oneWasSeen() throws IOException {
+        home = StateDirectory.open(directory).newCluster("dev");
+        home.writeAppliedIndexes(Map.of(ONE, 7L));
+        file = home.directory().resolve("records/indexes.json");
+    }
+
+    @Test
+    void onlyAPersonMayForgetIt() throws IOException {
+        Files.writeString(file, "torn");
+        var memory = ConditionTracker.of(home, () -> 0);
+
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(memory::recall)
+                .withMessageContaining(file + " is damaged")
+                .satisfies(damaged -> assertThat(damaged.remedy()).endsWith("rm " + file));
+
+        Files.delete(file);
+        memory.recall();
+        assertThat(memory.indexes()).isEmpty();
+    }
+
+    @Test
+    void whoeverStillKnowsItWritesItAnew() throws IOException {
+        var memory = ConditionTracker.of(home, () -> 0);
+        memory.recall();
+        memory.indexes().put(OTHER, 9L);
+        Files.writeString(file, "torn");
+
+        memory.writeIndexes();
+
+        assertThat(home.appliedIndexes()).isEqualTo(Map.of(ONE, 7L, OTHER, 9L));
+    }
+}

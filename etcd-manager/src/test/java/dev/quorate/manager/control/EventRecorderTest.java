@@ -1,0 +1,209 @@
+package dev.quorate.manager.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.state.ReconcileStatus;
+import dev.quorate.manager.state.file.EventLog.Entry;
+import dev.quorate.manager.state.file.FileClusterState;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/// The history tells a decision once, with its end.
+class EventRecorderTest {
+    private static final Instant AT = Instant.parse("2026-01-01T12:00:00Z");
+    private static final Entry PAUSED = paused(AT);
+
+    @TempDir private Path directory;
+    private FileClusterState home;
+
+    @BeforeEach
+    void open() {
+        home = new FileClusterState(directory.resolve("c"));
+    }
+
+    private static Entry paused(Instant at) {
+        return Entry.refusal(at, "PAUSED", "paused by ann", "quorate cluster resume c", "daemon");
+    }
+
+    /// As a daemon that begins has them.
+    private EventRecorder notes() throws IOException {
+        return EventRecorder.of(home, ReconcileListener.NONE);
+    }
+
+    private static void refuse(EventRecorder notes, Instant now) throws IOException {
+        notes.refused(PAUSED.code(), PAUSED.text(), PAUSED.remedy(), now);
+    }
+
+    @Test
+    void whatIsDecidedAgainIsNotSaidAgainAlsoByTheNextDaemon() throws IOException {
+        var first = notes();
+        refuse(first, AT);
+        refuse(first, AT.plusSeconds(2));
+        refuse(notes(), AT.plusSeconds(4));
+
+        assertThat(home.chronicle().entries()).containsExactly(PAUSED);
+        assertThat(home.watchNote().orElseThrow().since()).isEqualTo(AT);
+    }
+
+    @Test
+    void whatIsOverIsSaidToBeOverAndHealthIsNoEntry() throws IOException {
+        refuse(notes(), AT);
+        notes().healthy("3 voters serve", AT.plusSeconds(9));
+
+        assertThat(home.chronicle().entries()).containsExactly(PAUSED.ended(AT.plusSeconds(9)));
+        assertThat(home.watchNote().orElseThrow().kind()).isEqualTo("healthy");
+    }
+
+    /// As after a power cut: it is a mere note, and the watch goes on.
+    @Test
+    void whatWasSaidLastMayBeLost() throws IOException {
+        refuse(notes(), AT);
+        Files.writeString(home.directory().resolve("records/watch.json"), "torn");
+        assertThat(home.watchNote()).isEmpty();
+
+        notes().healthy("3 voters serve", AT.plusSeconds(9));
+
+        assertThat(home.watchNote().orElseThrow().kind()).isEqualTo("healthy");
+        assertThat(home.chronicle().entries()).containsExactly(PAUSED.ended(AT.plusSeconds(9)));
+    }
+
+    @Test
+    void whatStandsIsSaidOnceWhateverIsDoneMeanwhile() throws IOException {
+        var drift =
+                new Refuse(
+                        dev.quorate.ErrorCode.DRIFT,
+                        "c-2 has other flags",
+                        "quorate member restart c-2 -c c");
+        var full =
+                new Refuse(
+                        dev.quorate.ErrorCode.NOSPACE,
+                        "the database is full",
+                        "delete what is not needed");
+        var notes = notes();
+        notes.standing(List.of(drift), AT);
+        notes.refused(drift.code().name(), drift.hazard(), drift.remedy(), AT);
+        notes.acting("start c-1", AT.plusSeconds(5));
+        notes.awaiting("waiting for c-1 to serve", AT.plusSeconds(6), AT.plusSeconds(60));
+        var next = notes();
+        next.standing(List.of(full, drift), AT.plusSeconds(9));
+        next.refused(full.code().name(), full.hazard(), full.remedy(), AT.plusSeconds(9));
+        next.acting("start c-3", AT.plusSeconds(20));
+
+        var said = home.watchNote().orElseThrow();
+        assertThat(said.all())
+                .extracting(ReconcileStatus::code)
+                .containsExactly("", "NOSPACE", "DRIFT");
+
+        next.standing(List.of(drift), AT.plusSeconds(30));
+        next.refused(drift.code().name(), drift.hazard(), drift.remedy(), AT.plusSeconds(30));
+
+        assertThat(home.watchNote().orElseThrow().since()).isEqualTo(AT);
+        assertThat(home.chronicle().entries())
+                .containsExactly(
+                        Entry.refusal(AT, "DRIFT", drift.hazard(), drift.remedy(), "daemon"),
+                        Entry.of(AT.plusSeconds(6), "wait", "waiting for c-1 to serve", "daemon")
+                                .ended(AT.plusSeconds(9)),
+                        Entry.refusal(
+                                        AT.plusSeconds(9),
+                                        "NOSPACE",
+                                        full.hazard(),
+                                        full.remedy(),
+                                        "daemon")
+                                .ended(AT.plusSeconds(30)));
+    }
+
+    @Test
+    void aMemberThatServesByTurnsIsWaitedForTwiceAndNotForEver() throws IOException {
+        var notes = notes();
+        for (var second = 0; second < 60; second += 6) {
+            var now = AT.plusSeconds(second);
+            notes.awaiting("waiting for c-2 to serve", now, now.plusSeconds(60));
+            notes.healthy("3 voters serve", now.plusSeconds(3));
+        }
+        assertThat(home.watchNote().orElseThrow().since()).isEqualTo(AT.plusSeconds(6));
+
+        notes.healthy("3 voters serve", AT.plusSeconds(64));
+
+        assertThat(home.watchNote().orElseThrow().kind()).isEqualTo("healthy");
+        assertThat(home.chronicle().entries())
+                .containsExactly(
+                        Entry.of(AT, "wait", "waiting for c-2 to serve", "daemon")
+                                .ended(AT.plusSeconds(3)),
+                        Entry.of(AT.plusSeconds(6), "wait", "waiting for c-2 to serve", "daemon")
+                                .ended(AT.plusSeconds(64)));
+    }
+
+    @Test
+    void whatIsRefusedAllTheTimeIsNotOverBecauseAMemberServesByTurns() throws IOException {
+        var notes = notes();
+        refuse(notes, AT.minusSeconds(600));
+        for (var second = 0; second < 60; second += 6) {
+            var now = AT.plusSeconds(second);
+            notes.awaiting("waiting for c-2 to serve", now, now.plusSeconds(60));
+            refuse(notes, now.plusSeconds(3));
+        }
+
+        assertThat(home.watchNote().orElseThrow().code()).isEqualTo("PAUSED");
+        assertThat(home.chronicle().entries())
+                .containsExactly(
+                        paused(AT.minusSeconds(600)).ended(AT),
+                        Entry.of(AT, "wait", "waiting for c-2 to serve", "daemon")
+                                .ended(AT.plusSeconds(3)),
+                        paused(AT.plusSeconds(3)).ended(AT.plusSeconds(6)),
+                        Entry.of(AT.plusSeconds(6), "wait", "waiting for c-2 to serve", "daemon")
+                                .ended(AT.plusSeconds(9)),
+                        paused(AT.plusSeconds(9)));
+    }
+
+    /// As for a learner that has much to fetch: nobody tells any more whether it is still refused.
+    @Test
+    void aWaitThatGoesOnIsSaidAlsoAfterARefusal() throws IOException {
+        var notes = notes();
+        var until = AT.plusSeconds(900);
+        refuse(notes, AT.minusSeconds(4));
+        notes.awaiting("waiting for c-4", AT.minusSeconds(2), until);
+        refuse(notes, AT);
+
+        notes.awaiting("waiting for c-4", AT.plusSeconds(2), until);
+        assertThat(home.watchNote().orElseThrow().code()).isEqualTo("PAUSED");
+
+        notes.awaiting("waiting for c-4", AT.plusSeconds(60), until);
+        assertThat(home.watchNote().orElseThrow().text()).isEqualTo("waiting for c-4");
+    }
+
+    @Test
+    void whatIsRefusedForTheFirstTimeIsSaidAtOnceWhoeverServesByTurns() throws IOException {
+        var notes = notes();
+        for (var second = 0; second < 12; second += 6) {
+            var now = AT.plusSeconds(second);
+            notes.awaiting("waiting for c-2 to serve", now, now.plusSeconds(60));
+            notes.healthy("3 voters serve", now.plusSeconds(3));
+        }
+        refuse(notes, AT.plusSeconds(10));
+
+        assertThat(home.watchNote().orElseThrow().code()).isEqualTo("PAUSED");
+    }
+
+    @Test
+    void aDaemonThatWasFrozenHeedsWhatTheNextHasSaid() throws IOException {
+        var frozen = notes();
+        frozen.waiting("c-2 ended", AT.minusSeconds(60), Optional.empty());
+        refuse(notes(), AT);
+        refuse(frozen, AT.plusSeconds(5));
+
+        assertThat(home.chronicle().entries())
+                .containsExactly(
+                        Entry.of(AT.minusSeconds(60), "wait", "c-2 ended", "daemon").ended(AT),
+                        PAUSED);
+    }
+}

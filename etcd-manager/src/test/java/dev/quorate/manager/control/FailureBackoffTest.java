@@ -1,0 +1,94 @@
+package dev.quorate.manager.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.manager.apply.MembershipChanger;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.Journal;
+import dev.quorate.manager.state.Journal.Operation;
+import dev.quorate.manager.state.JournalEntry;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// How long a step waits that has failed again and again.
+class FailureBackoffTest {
+    private static final Instant AT = Instant.parse("2026-01-01T12:00:00Z");
+    private static final PlanStep REMOVE = new PlanStep.RemoveMember(new MemberId(2), "c-2");
+    private static final PlanStep STOP = new PlanStep.StopMember("h2", "c-2");
+    private static final int TRIES = 20;
+
+    private final AtomicLong nanos = new AtomicLong();
+
+    /// Else a lost member would stay unreplaced for an hour after the load is over.
+    @Test
+    void whatEtcdDidNotAnswerIsTriedAgainWithinAMinute() throws IOException {
+        for (var why :
+                List.of(
+                        "h1:2379 did not confirm the member list: deadline exceeded",
+                        "an election took place: raft term 3, decided on term 2",
+                        MembershipChanger.ANSWER_LOST + "deadline exceeded")) {
+            assertThat(pause(REMOVE, why, ErrorCode.STEP_FAILED)).isEqualTo(Duration.ofMinutes(1));
+        }
+    }
+
+    @Test
+    void whatEtcdOrAHostRefusesWaitsForAnHour() throws IOException {
+        var hour = Duration.ofHours(1);
+
+        assertThat(pause(REMOVE, MembershipChanger.REFUSED + "no", ErrorCode.STEP_FAILED))
+                .isEqualTo(hour);
+        assertThat(pause(REMOVE, "etcd lets nobody change members", ErrorCode.ETCD_DENIED))
+                .isEqualTo(hour);
+        assertThat(pause(STOP, "/data/h2 is read-only", ErrorCode.STEP_FAILED)).isEqualTo(hour);
+    }
+
+    /// @param why the step has failed each time
+    /// @param code with which each run has given up
+    private Duration pause(PlanStep step, String why, ErrorCode code) throws IOException {
+        var setback = new FailureBackoff(nanos::get);
+        var run =
+                new Journal(new Nowhere())
+                        .begin("1-heal", new Intent.Repair(), "daemon", "heal", 1, AT);
+        for (var i = 0; i < TRIES; i++) {
+            run.failed(step, why, AT);
+            setback.met(
+                    run, new OperatorException(Failure.FAILED, code, why, "", "look"), Map.of());
+        }
+        var begun = nanos.get();
+        while (setback.standing(step.summary(), Map.of()).isPresent()) {
+            nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+        }
+        return Duration.ofNanos(nanos.get() - begun);
+    }
+
+    /// What a run has written, its writer knows.
+    private static final class Nowhere implements Journal.JournalStorage {
+        @Override
+        public List<Operation> operations() {
+            return List.of();
+        }
+
+        @Override
+        public String stamp() {
+            return "";
+        }
+
+        @Override
+        public void append(String operation, JournalEntry entry) {}
+
+        @Override
+        public void mend(String operation) {}
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.manager.control;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.manager.etcd;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,65 @@
+package dev.quorate.manager.host.local;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.quorate.manager.host.IdentityRecord;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/// Where not even a record can be written, nothing that a member has left can be set aside, and
+/// nobody should wait for it.
+class FullDiskTest {
+    @TempDir private Path scratch;
+    private FakeMember member;
+
+    @BeforeEach
+    void mount() throws Exception {
+        assumeTrue(
+                succeeds("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", scratch.toString()),
+                "only who may mount a file system can fill one");
+        member = new FakeMember(scratch);
+        Files.createDirectories(member.paths.member());
+        member.local.writeRecord(member.host, FakeMember.identity(IdentityRecord.State.JOINED));
+    }
+
+    @AfterEach
+    void unmount() throws Exception {
+        if (member != null) {
+            member.close();
+            assertThat(succeeds("umount", scratch.toString())).isTrue();
+        }
+    }
+
+    @Test
+    void countsAsOneOnWhichNothingCanBeChanged() throws Exception {
+        assertThat(member.local.inspect(member.host).readOnly()).isFalse();
+        var filler = scratch.resolve("filler");
+        fill(filler);
+
+        assertThat(member.local.inspect(member.host).readOnly()).isTrue();
+
+        Files.delete(filler);
+        assertThat(member.local.inspect(member.host).readOnly()).isFalse();
+    }
+
+    private static void fill(Path filler) throws IOException, InterruptedException {
+        assertThat(succeeds("dd", "if=/dev/zero", "of=" + filler, "bs=4k")).isFalse();
+    }
+
+    private static boolean succeeds(String... command) throws IOException, InterruptedException {
+        return new ProcessBuilder(command)
+                        .redirectErrorStream(true)
+                        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                        .start()
+                        .waitFor()
+                == 0;
+    }
+}

@@ -1,0 +1,71 @@
+package dev.quorate.manager.host.local;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.Timeout.ThreadMode;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Arrays;
+
+/// Whoever opens a pipe that nobody writes to hangs like one who reads from a dead disk.
+@Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+class HangingDiskTest {
+    private static final Duration MOMENT = Duration.ofMillis(200);
+    private static final Duration LONG = Duration.ofSeconds(30);
+
+    @TempDir Path scratch;
+    FakeMember member;
+
+    @BeforeEach
+    void hang() throws Exception {
+        member = new FakeMember(scratch);
+        Files.createDirectories(member.paths.parent());
+        var pipe = new ProcessBuilder("mkfifo", member.paths.log().toString()).start();
+        assertThat(pipe.waitFor()).isZero();
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        member.close();
+    }
+
+    @Test
+    void isAskedOnceUntilItAnswersAndHoldsNobodyUp() throws Exception {
+        assertThat(member.local.inspect(member.host, MOMENT)).isEmpty();
+        var waiting = looking();
+
+        var again = new LocalHost(member.home, InstantSource.system());
+        assertThat(again.inspect(member.host, LONG)).as("without another wait").isEmpty();
+        assertThat(looking()).isEqualTo(waiting).isPositive();
+
+        answer();
+        while (member.local.inspect(member.host, LONG).isEmpty()) {
+            Thread.onSpinWait();
+        }
+    }
+
+    /// Threads that are at a disk now; none of them keeps the process from its end.
+    private static long looking() {
+        return Thread.getAllStackTraces().entrySet().stream()
+                .filter(thread -> thread.getKey().getName().startsWith("host-look-"))
+                .peek(thread -> assertThat(thread.getKey().isDaemon()).isTrue())
+                .filter(thread ->
+                        Arrays.stream(thread.getValue())
+                                .anyMatch(at -> at.getMethodName().equals("inspect")))
+                .count();
+    }
+
+    private void answer() throws IOException {
+        Files.newOutputStream(member.paths.log()).close();
+        Files.delete(member.paths.log());
+    }
+}

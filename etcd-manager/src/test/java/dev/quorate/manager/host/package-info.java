@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.manager.host;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.manager.observe;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,168 @@
+package dev.quorate.manager.plan;
+
+import static dev.quorate.manager.plan.model.Shape.Condition.DEAD;
+import static dev.quorate.manager.plan.model.Shape.Condition.HEALTHY;
+import static dev.quorate.manager.plan.model.Shape.Condition.WIPED;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.plan.model.MemberCondition.Kind;
+import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
+import dev.quorate.manager.plan.model.Shape;
+import dev.quorate.manager.plan.model.WatchedCluster;
+import dev.quorate.manager.spec.value.MemberId;
+
+import org.junit.jupiter.api.Test;
+
+import java.time.Duration;
+import java.util.List;
+
+/// Alarms of etcd are explained, and nobody is replaced for them.
+class AlarmDiagnosisTest {
+    private static final MemberId REMOVED = new MemberId(9);
+
+    @Test
+    void explainsAFullDatabaseAndReplacesNobody() {
+        var refusal =
+                alarmed(WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY), "NOSPACE", 1, 2, 3).refusal();
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.NOSPACE);
+        assertThat(refusal.hazard()).contains("2048 MiB", "Nothing is lost");
+        assertThat(refusal.remedy()).containsSubsequence("compaction", "defrag", "alarm disarm");
+    }
+
+    @Test
+    void saysWhichCopyIsCorruptWhereTheOthersAgree() {
+        var refusal = alarmed(WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY), "CORRUPT", 2).refusal();
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.CORRUPT);
+        assertThat(refusal.remedy()).contains("member replace c-2", "alarm disarm");
+    }
+
+    @Test
+    void keepsAllCopiesWhereNobodyCanTellWhichIsRight() {
+        var two = Shape.of(HEALTHY, HEALTHY);
+        var ofTwo = WatchedCluster.of(two).wanted(two.spec(2));
+        var ofThree = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY);
+
+        for (var cluster :
+                List.of(alarmed(ofTwo, "CORRUPT", 2), alarmed(ofThree, "CORRUPT", 2, 3))) {
+            var refusal = cluster.refusal();
+            assertThat(refusal.code()).isEqualTo(ErrorCode.CORRUPT);
+            assertThat(refusal.hazard()).contains("kept as they are");
+            assertThat(refusal.remedy()).doesNotContain("member replace");
+        }
+    }
+
+    /// Where no majority agrees, and always with etcd 3.5, the alarm has no member.
+    @Test
+    void keepsAllCopiesWhereEtcdNamesNobody() {
+        var healthy = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY);
+        var nobody = "alarm:CORRUPT ";
+
+        for (var errors : List.of(List.of(nobody), List.of(nobody, "memberID:2 alarm:CORRUPT "))) {
+            var refusal = healthy.host(1, at -> erring(at, errors)).refusal();
+            assertThat(refusal.code()).isEqualTo(ErrorCode.CORRUPT);
+            assertThat(refusal.hazard()).contains("no writes", "kept as they are");
+            assertThat(refusal.remedy()).startsWith("compare them before anything else");
+        }
+    }
+
+    /// Else the cluster would be called healthy while it refuses every write.
+    @Test
+    void saysThatAnAlarmOutlastsTheMemberThatRaisedIt() {
+        var healthy = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY);
+
+        for (var alarm : List.of("NOSPACE", "CORRUPT")) {
+            var refusal = healthy.host(1, at -> telling(at, alarm, REMOVED)).refusal();
+            assertThat(refusal.code()).isEqualTo(alarm);
+            assertThat(refusal.hazard()).contains("no writes", "was removed");
+            assertThat(refusal.remedy()).endsWith("alarm disarm").doesNotContain("replace");
+        }
+    }
+
+    /// Who is cut off does not hear that an alarm is over.
+    @Test
+    void believesNoAlarmOfAMemberThatDoesNotServe() {
+        var cluster =
+                WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY)
+                        .host(3, at -> answering(at, cutOff(at.answered().orElseThrow())))
+                        .host(3, at -> telling(at, "NOSPACE", new MemberId(1)));
+
+        assertThat(cluster.heal().toString()).doesNotContain("NOSPACE");
+    }
+
+    @Test
+    void isToldAlsoWhereAPersonHasStoppedAMember() {
+        var stopped = WatchedCluster.of(HEALTHY, DEAD, HEALTHY).stopped("c-2");
+
+        for (var alarm : List.of("NOSPACE", "CORRUPT")) {
+            assertThat(alarmed(stopped, alarm, 1, 3).refusal().code()).isEqualTo(alarm);
+        }
+    }
+
+    @Test
+    void keepsNobodyFromReplacingALostMember() {
+        var lost =
+                WatchedCluster.of(HEALTHY, WIPED, HEALTHY)
+                        .ailing(2, Kind.DATA_LOST, Duration.ofSeconds(10));
+
+        assertThat(alarmed(lost, "NOSPACE", 1, 3).step()).isInstanceOf(RemoveMember.class);
+    }
+
+    private static WatchedCluster alarmed(WatchedCluster cluster, String alarm, int... hosts) {
+        var changed = cluster;
+        for (var host : hosts) {
+            changed =
+                    changed.host(
+                            host, at -> telling(at, alarm, at.answered().orElseThrow().member()));
+        }
+        return changed;
+    }
+
+    private static HostView telling(HostView at, String alarm, MemberId raisedBy) {
+        return answering(at, telling(at.answered().orElseThrow(), alarm, raisedBy));
+    }
+
+    private static HostView erring(HostView at, List<String> errors) {
+        return answering(at, saying(at.answered().orElseThrow(), true, errors));
+    }
+
+    private static HostView answering(HostView at, Answered said) {
+        return new HostView(
+                at.host(), true, at.identity(), at.runningSince(), at.data(), at.trouble(), said);
+    }
+
+    private static Answered cutOff(Answered said) {
+        return saying(said, false, List.of());
+    }
+
+    private static Answered telling(Answered said, String alarm, MemberId raisedBy) {
+        var id = Long.toUnsignedString(raisedBy.value());
+        return saying(
+                said, said.linearizable(), List.of("memberID:%s alarm:%s ".formatted(id, alarm)));
+    }
+
+    private static Answered saying(Answered said, boolean linearizable, List<String> errors) {
+        return new Answered(
+                said.member(),
+                said.clusterId(),
+                said.leader(),
+                said.learner(),
+                said.raftTerm(),
+                said.raftIndex(),
+                said.appliedIndex(),
+                said.revision(),
+                said.version(),
+                said.storageVersion(),
+                said.dbSize(),
+                said.dbSizeInUse(),
+                linearizable,
+                said.serializable(),
+                said.alarms(),
+                errors);
+    }
+}

@@ -1,0 +1,198 @@
+package dev.quorate.manager.plan;
+
+import static dev.quorate.manager.plan.model.Decided.refusal;
+import static dev.quorate.manager.plan.model.Shape.Condition.DEAD;
+import static dev.quorate.manager.plan.model.Shape.Condition.HEALTHY;
+import static dev.quorate.manager.plan.model.Shape.Condition.WIPED;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.manager.observe.DataOwner;
+import dev.quorate.manager.observe.DataOwner.Stage;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.HostView.Signs;
+import dev.quorate.manager.plan.model.Decision.Converged;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.MemberCondition.Kind;
+import dev.quorate.manager.plan.model.PlanStep.RecordMemberId;
+import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
+import dev.quorate.manager.plan.model.Shape;
+import dev.quorate.manager.plan.model.WatchedCluster;
+
+import org.junit.jupiter.api.Test;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/// What only a person can judge is shown, with what to type, and not touched.
+class DegradedConditionsTest {
+    @Test
+    void waitsForAVolumeThatIsNotMounted() {
+        var away = new Signs(OptionalLong.empty(), "it lay on device 8:17", List.of());
+        var refusal =
+                WatchedCluster.of(HEALTHY, WIPED, HEALTHY)
+                        .showing(2, away)
+                        .ailing(2, Kind.DATA_LOST, Duration.ofDays(9))
+                        .refusal();
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.VOLUME_MISSING);
+        assertThat(refusal.hazard()).contains("c-2", "8:17");
+    }
+
+    /// As after a reboot; what else there is to do comes first.
+    @Test
+    void writesDownTheNewNumberOfAVolume() {
+        var renumbered = new Signs(OptionalLong.empty(), "it lay on device 8:17", List.of());
+        var whole = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).showing(1, renumbered);
+        var lacking =
+                WatchedCluster.of(HEALTHY, HEALTHY, WIPED)
+                        .showing(1, renumbered)
+                        .ailing(3, Kind.DATA_LOST, Duration.ofDays(9));
+
+        assertThat(whole.step()).isInstanceOf(RecordMemberId.class);
+        assertThat(whole.preview().end()).isInstanceOf(Converged.class);
+        assertThat(lacking.step()).isInstanceOf(RemoveMember.class);
+    }
+
+    @Test
+    void waitsWhereTheRecordIsGoneWithTheData() {
+        var refusal =
+                WatchedCluster.of(HEALTHY, WIPED, HEALTHY)
+                        .host(2, _ -> Shape.vacant(2))
+                        .ailing(2, Kind.DATA_LOST, Duration.ofDays(9))
+                        .refusal();
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.RECORD_MISSING);
+        assertThat(refusal.remedy()).contains("member replace c-2");
+    }
+
+    @Test
+    void leavesToAPersonWhetherADirectoryThatCannotBeReadIsLost() {
+        var refusal =
+                WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
+                        .host(
+                                2,
+                                at ->
+                                        new HostView(
+                                                at.host(),
+                                                true,
+                                                at.identity(),
+                                                Optional.empty(),
+                                                HostView.Data.UNREADABLE,
+                                                Optional.empty(),
+                                                at.answer()))
+                        .refusal();
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.NOT_STARTED);
+        assertThat(refusal.remedy()).contains("chown -R USER /data/2", "member replace c-2");
+    }
+
+    @Test
+    void convergingReplacesNobodyWhoseDiskMayNotBeMounted() {
+        var shape = Shape.of(HEALTHY, WIPED, HEALTHY);
+        var away = WatchedCluster.of(shape).host(2, _ -> Shape.vacant(2)).view();
+        var converging = shape.asking(new Intent.Reconcile());
+
+        assertThat(refusal(new Planner().decide(shape.spec(3), away, converging, Shape.NOW)))
+                .isEqualTo(ErrorCode.RECORD_MISSING);
+    }
+
+    @Test
+    void leavesAVoterThatAnotherHandHasAddedToAPerson() {
+        var refusal = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY, HEALTHY).refusal();
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.TOO_MANY_VOTERS);
+        assertThat(refusal.remedy()).isEqualTo("quorate cluster apply -c c");
+    }
+
+    @Test
+    void showsAMemberThatRunsOtherwiseThanItShould() {
+        var drift = new Signs(OptionalLong.empty(), "", List.of("--debug=true is not asked for"));
+        var refusal = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).showing(2, drift).refusal();
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.DRIFT);
+        assertThat(refusal.hazard()).contains("c-2", "--debug=true");
+        assertThat(refusal.remedy()).contains("member restart c-2");
+    }
+
+    @Test
+    void showsAMemberThatRunsAnotherEtcd() {
+        var shape = Shape.of(HEALTHY, HEALTHY, HEALTHY);
+        var refusal = WatchedCluster.of(shape).wanted(shape.on("3.6.11").spec(3)).refusal();
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.DRIFT);
+        assertThat(refusal.hazard()).contains("it is etcd 3.6.16, not 3.6.11");
+        assertThat(refusal.remedy())
+                .startsWith("write version: 3.6.16 into clusters/c/cluster.yaml")
+                .doesNotContain("restart");
+    }
+
+    @Test
+    void showsAMemberThatServesAndHasNoRecordHere() {
+        var refusal =
+                WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY)
+                        .host(
+                                2,
+                                at ->
+                                        new HostView(
+                                                at.host(),
+                                                true,
+                                                Optional.empty(),
+                                                at.runningSince(),
+                                                at.data(),
+                                                Optional.empty(),
+                                                at.answer()))
+                        .refusal();
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.IDENTITY_MISMATCH);
+        assertThat(refusal.hazard()).startsWith("c-2 serves");
+        assertThat(refusal.remedy()).isEqualTo("quorate member replace c-2 -c c");
+    }
+
+    @Test
+    void namesAMemberThatRunsTwice() {
+        var copy = new HostView.Trouble(true, false, "what is there is the data of member 7");
+        var refusal =
+                WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY)
+                        .frozen(2)
+                        .host(2, at -> at.blaming(copy))
+                        .ailing(2, Kind.SILENT, Duration.ofDays(1))
+                        .refusal();
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.DUPLICATE_MEMBER);
+        assertThat(refusal.hazard()).contains("c-2", "the data of member 7");
+        assertThat(refusal.remedy()).startsWith("quorate member stop c-2 -c c; then: ");
+    }
+
+    @Test
+    void showsWhoseRecordLiesWhereAMembersOwnShould() {
+        var others =
+                new DataOwner(
+                        false,
+                        "a record that cannot be read",
+                        "",
+                        "",
+                        Optional.empty(),
+                        Stage.JOINED);
+        var refusal =
+                WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
+                        .host(
+                                2,
+                                at ->
+                                        new HostView(
+                                                at.host(),
+                                                true,
+                                                Optional.of(others),
+                                                Optional.empty(),
+                                                at.data(),
+                                                Optional.empty(),
+                                                at.answer()))
+                        .refusal();
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.IDENTITY_MISMATCH);
+        assertThat(refusal.hazard()).contains("a record that cannot be read");
+    }
+}

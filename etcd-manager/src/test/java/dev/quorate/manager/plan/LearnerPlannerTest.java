@@ -1,0 +1,339 @@
+package dev.quorate.manager.plan;
+
+import static dev.quorate.manager.plan.model.Decided.first;
+import static dev.quorate.manager.plan.model.Decided.refusal;
+import static dev.quorate.manager.plan.model.Decided.steps;
+import static dev.quorate.manager.plan.model.Shape.Condition.DEAD;
+import static dev.quorate.manager.plan.model.Shape.Condition.HEALTHY;
+import static dev.quorate.manager.plan.model.Shape.Condition.LAGGING;
+import static dev.quorate.manager.plan.model.Shape.Condition.LEARNER;
+import static dev.quorate.manager.plan.model.Shape.Condition.WIPED;
+import static dev.quorate.manager.plan.model.Shape.id;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataOwner;
+import dev.quorate.manager.observe.DataOwner.Stage;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.HostView.Data;
+import dev.quorate.manager.observe.Membership;
+import dev.quorate.manager.observe.Membership.Member;
+import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.observe.ProbeResult.NoResponse;
+import dev.quorate.manager.plan.model.ClusterHistory;
+import dev.quorate.manager.plan.model.ClusterHistory.OpenOperation;
+import dev.quorate.manager.plan.model.Decision;
+import dev.quorate.manager.plan.model.Decision.Converged;
+import dev.quorate.manager.plan.model.Decision.Proceed;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.model.Decision.Wait;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.Intent.Promote;
+import dev.quorate.manager.plan.model.MemberCondition.Kind;
+import dev.quorate.manager.plan.model.PlanStep.PromoteLearner;
+import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
+import dev.quorate.manager.plan.model.PlanStep.StopMember;
+import dev.quorate.manager.plan.model.Shape;
+import dev.quorate.manager.plan.model.Shape.Condition;
+import dev.quorate.manager.plan.model.WatchedCluster;
+
+import org.junit.jupiter.api.Test;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/// Learners get their vote, are taken back or are left to whoever added them.
+class LearnerPlannerTest {
+    private static final Intent CONVERGE = new Intent.Reconcile();
+
+    @Test
+    void givesALearnerItsVoteOnlyWhereOneIsMissing() {
+        assertThat(WatchedCluster.of(HEALTHY, HEALTHY, LEARNER).step())
+                .isInstanceOf(PromoteLearner.class);
+    }
+
+    @Test
+    void givesALearnerItsVoteWhenItHasCaughtUp() {
+        assertThat(first(Shape.of(HEALTHY, HEALTHY, LEARNER).decide(CONVERGE, 3)))
+                .isInstanceOf(PromoteLearner.class);
+    }
+
+    @Test
+    void waitsForALearnerThatIsBehind() {
+        assertThat(Shape.of(HEALTHY, HEALTHY, LAGGING).decide(CONVERGE, 3))
+                .isInstanceOf(Wait.class);
+    }
+
+    @Test
+    void startsALearnerOnceMoreThatHasItsDataAndMissedItsOwnName() {
+        var soon = Shape.NOW.plusSeconds(1);
+
+        assertThat(first(silentLearner("c-3", Shape.INDEX, 1, soon)))
+                .isEqualTo(new StopMember("h3", "c-3"));
+        assertThat(
+                        List.of(
+                                silentLearner("", Shape.INDEX, 1, soon),
+                                silentLearner("c-3", 10, 1, soon),
+                                silentLearner("c-3", Shape.INDEX, 2, soon),
+                                silentLearner("c-3", Shape.INDEX, 1, soon.minusMillis(1))))
+                .allSatisfy(decision -> assertThat(decision).isInstanceOf(Wait.class));
+    }
+
+    /// @param name that it has told the others
+    /// @param logEnd what it has on its disk
+    /// @param starts how often it was started
+    private static Decision silentLearner(String name, long logEnd, int starts, Instant now) {
+        var shape = Shape.of(HEALTHY, HEALTHY, LEARNER);
+        var view = shape.view();
+        var list = view.membership().orElseThrow();
+        var members = new ArrayList<>(list.members());
+        members.set(2, new Member(id(3), name, members.get(2).peerUrls(), List.of(), true));
+        var hosts = new ArrayList<>(view.hosts());
+        hosts.set(
+                2,
+                new HostView(
+                        Shape.host(3),
+                        true,
+                        Optional.of(
+                                new DataOwner(
+                                        true,
+                                        "c-3",
+                                        "run-1",
+                                        "c-3",
+                                        Optional.of(id(3)),
+                                        Stage.STARTED)),
+                        Optional.of(Shape.NOW),
+                        Data.PRESENT,
+                        Optional.empty(),
+                        new NoResponse("no answer"),
+                        new HostView.Signs(OptionalLong.of(logEnd), "", List.of())));
+        var asking = shape.asking(CONVERGE);
+        var open = new OpenOperation("op-1", CONVERGE, Shape.NOW, Shape.NOW, Map.of("h3", starts));
+        return new Planner()
+                .decide(
+                        shape.spec(3),
+                        new ClusterView(
+                                now,
+                                Optional.of(
+                                        new Membership(
+                                                list.clusterId(), list.raftTerm(), true, members)),
+                                hosts),
+                        new ClusterHistory(
+                                Optional.of(open),
+                                asking.joins(),
+                                Map.of(),
+                                asking.namesUsed(),
+                                asking.incarnation()),
+                        now);
+    }
+
+    @Test
+    void takesALearnerBackThatDoesNotCatchUpInTime() {
+        var shape = Shape.of(HEALTHY, HEALTHY, LAGGING);
+        var late = Shape.NOW.plus(Duration.ofHours(2));
+
+        var decision =
+                new Planner().decide(shape.spec(3), shape.view(), shape.asking(CONVERGE), late);
+
+        assertThat(first(decision)).isInstanceOf(RemoveMember.class);
+    }
+
+    @Test
+    void namesALearnerThatNoJournalExplainsAndNeverPromotesIt() {
+        var shape = Shape.of(HEALTHY, HEALTHY, LEARNER);
+        var asking = shape.asking(CONVERGE);
+        var unexplained =
+                new ClusterHistory(asking.open(), List.of(), Map.of(), asking.namesUsed(), "run-1");
+
+        var decision = new Planner().decide(shape.spec(3), shape.view(), unexplained, Shape.NOW);
+
+        assertThat(refusal(decision)).isEqualTo(ErrorCode.STRAY_LEARNER);
+        assertThat(((Refuse) decision).hazard()).contains("c-3");
+        assertThat(((Refuse) decision).remedy()).contains("quorate member remove");
+    }
+
+    @Test
+    void promotesAStrayLearnerThatAPersonNames() {
+        var shape = Shape.of(HEALTHY, HEALTHY, LEARNER);
+        var asking = shape.asking(new Intent.Promote(id(3)));
+        var unexplained =
+                new ClusterHistory(asking.open(), List.of(), Map.of(), asking.namesUsed(), "run-1");
+
+        var decision = new Planner().decide(shape.spec(3), shape.view(), unexplained, Shape.NOW);
+
+        assertThat(first(decision)).isInstanceOf(PromoteLearner.class);
+    }
+
+    @Test
+    void takesBackALearnerOfAGrowthThatIsNoLongerWanted() {
+        var decision = Shape.of(HEALTHY, HEALTHY, HEALTHY, LEARNER).decide(CONVERGE, 1);
+
+        assertThat(first(decision)).isEqualTo(new RemoveMember(id(4), "c-4"));
+    }
+
+    @Test
+    void finishesALearnerBeforeItAddsTheNext() {
+        var preview = Shape.of(HEALTHY, HEALTHY, LEARNER).with(4).preview(CONVERGE, 5);
+
+        assertThat(steps(preview).getFirst()).isEqualTo("PromoteLearner");
+        assertThat(preview.end()).isInstanceOf(Converged.class);
+    }
+
+    @Test
+    void takesALearnerBackWhosePlaceHasOlderData() {
+        var permit =
+                new DataOwner(true, "c-3", "run-1", "c-3", Optional.of(id(3)), Stage.PERMITTED);
+        var cluster =
+                WatchedCluster.of(HEALTHY, HEALTHY, LEARNER)
+                        .host(
+                                3,
+                                at ->
+                                        new HostView(
+                                                at.host(),
+                                                true,
+                                                Optional.of(permit),
+                                                Optional.empty(),
+                                                at.data(),
+                                                Optional.empty(),
+                                                new NoResponse("nothing runs")));
+
+        assertThat(cluster.step()).isEqualTo(new RemoveMember(id(3), "c-3"));
+    }
+
+    @Test
+    void removesALateLearnerThatNobodyStartedAndNeverPromotesIt() {
+        var cluster = withStray("");
+
+        assertThat(cluster.ailing(9, Kind.UNSTARTED, Duration.ofSeconds(5)).idle().reason())
+                .contains("0000000000000009", "stray");
+        assertThat(cluster.ailing(9, Kind.UNSTARTED, Duration.ofSeconds(61)).step())
+                .isEqualTo(new RemoveMember(id(9), "0000000000000009"));
+    }
+
+    /// The one before it was removed by the same hand.
+    @Test
+    void takesWhatAnotherHasLeftForNoSignThatALateLearnerWasStarted() {
+        var left = Shape.of(HEALTHY, HEALTHY, HEALTHY, DEAD).view().hosts().get(3);
+        var cluster = withStray("").host(4, _ -> left);
+
+        assertThat(cluster.ailing(9, Kind.UNSTARTED, Duration.ofSeconds(61)).step())
+                .isEqualTo(new RemoveMember(id(9), "0000000000000009"));
+    }
+
+    @Test
+    void namesALearnerThatAnotherHandRunsAndLeavesIt() {
+        var cluster = withStray("theirs").ailing(9, Kind.LEARNING, Duration.ofDays(1));
+
+        assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.STRAY_LEARNER);
+    }
+
+    /// etcd lets nobody change members beside a learner that takes long.
+    @Test
+    void saysWhoIsLostBesideALearnerThatAnotherHandRuns() {
+        var cluster = withStray("theirs", WIPED).ailing(2, Kind.DATA_LOST, Duration.ofSeconds(11));
+
+        assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.STRAY_LEARNER);
+        assertThat(cluster.standing())
+                .anySatisfy(said ->
+                        assertThat(said)
+                                .isInstanceOfSatisfying(
+                                        Refuse.class,
+                                        refuse ->
+                                                assertThat(refuse.hazard())
+                                                        .contains("remove c-2")));
+    }
+
+    /// It tells its name once it has all data, which takes longer than a minute when there is much.
+    @Test
+    void leavesALearnerThatAnotherHandHasStartedAndThatHasNoNameYet() {
+        var started = startedByHand(withStray(""), Shape.INDEX);
+
+        assertThat(started.ailing(9, Kind.IDENTITY_MISMATCH, Duration.ofDays(1)).refusal().code())
+                .isEqualTo(ErrorCode.STRAY_LEARNER);
+    }
+
+    @Test
+    void promotesALearnerThatAPersonStartedByHandAndNamesAndNeverTakesItAway() {
+        var late = Shape.NOW.plusSeconds(3_600);
+        var ready = startedByHand(withStray("theirs"), Shape.INDEX);
+        var behind = startedByHand(withStray("theirs"), 10);
+
+        assertThat(promoting(ready, late))
+                .isInstanceOfSatisfying(
+                        Proceed.class,
+                        next -> assertThat(next.step()).isInstanceOf(PromoteLearner.class));
+        assertThat(promoting(behind, Shape.NOW)).isInstanceOf(Wait.class);
+        for (var unready : List.of(behind, withStray("theirs"), withStray(""))) {
+            assertThat(promoting(unready, late))
+                    .isInstanceOfSatisfying(
+                            Refuse.class,
+                            refuse ->
+                                    assertThat(refuse.code())
+                                            .isEqualTo(ErrorCode.LEARNER_NOT_READY));
+        }
+    }
+
+    private static Decision promoting(WatchedCluster cluster, Instant now) {
+        var asking = Shape.of(HEALTHY, HEALTHY, HEALTHY).asking(new Promote(id(9)));
+        return new Planner().decide(cluster.spec(), cluster.view(), asking, now);
+    }
+
+    /// There is its data and no record of it.
+    private static WatchedCluster startedByHand(WatchedCluster cluster, long index) {
+        var said =
+                new Answered(
+                        id(9),
+                        Shape.CLUSTER,
+                        Optional.of(id(1)),
+                        true,
+                        7,
+                        index,
+                        index,
+                        900,
+                        "3.6.16",
+                        "",
+                        1 << 20,
+                        1 << 19,
+                        false,
+                        true,
+                        List.of(),
+                        List.of());
+        return cluster.host(
+                4,
+                at ->
+                        new HostView(
+                                at.host(),
+                                true,
+                                Optional.empty(),
+                                Optional.of(Shape.NOW),
+                                Data.PRESENT,
+                                Optional.empty(),
+                                said));
+    }
+
+    /// Three healthy members, and a learner that no journal explains.
+    private static WatchedCluster withStray(String name) {
+        return withStray(name, HEALTHY);
+    }
+
+    private static WatchedCluster withStray(String name, Condition second) {
+        var cluster = WatchedCluster.of(Shape.of(HEALTHY, second, HEALTHY).with(1));
+        var view = cluster.view();
+        var list = view.membership().orElseThrow();
+        var members = new ArrayList<>(list.members());
+        members.add(new Member(id(9), name, List.of(Shape.host(4).peerUrl()), List.of(), true));
+        return cluster.seen(
+                new ClusterView(
+                        view.at(),
+                        Optional.of(
+                                new Membership(list.clusterId(), list.raftTerm(), true, members)),
+                        view.hosts()));
+    }
+}

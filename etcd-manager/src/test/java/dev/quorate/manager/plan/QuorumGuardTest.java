@@ -1,0 +1,167 @@
+package dev.quorate.manager.plan;
+
+import static dev.quorate.manager.plan.model.Decided.refusal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.HostView.Data;
+import dev.quorate.manager.observe.Membership;
+import dev.quorate.manager.observe.ProbeResult;
+import dev.quorate.manager.plan.model.Decided;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
+import dev.quorate.manager.plan.model.PlanStep.StopMember;
+import dev.quorate.manager.plan.model.Shape;
+import dev.quorate.manager.plan.model.Shape.Condition;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// No step passes that would cost the quorum.
+class QuorumGuardTest {
+    @Test
+    void oneThatServesFromDeletedDataIsNotStoppedWhereItCostsTheQuorum() {
+        var view =
+                withoutDataOnDisk(Shape.of(Condition.HEALTHY, Condition.HEALTHY, Condition.DEAD));
+
+        var decision =
+                new QuorumGuard("c", view).pass(new StopMember("h2", "c-2"), "it was asked for");
+
+        assertThat(decision)
+                .isInstanceOfSatisfying(
+                        Refuse.class,
+                        refuse -> assertThat(refuse.code()).isEqualTo(ErrorCode.QUORUM_MARGIN));
+    }
+
+    /// Two of five read through the quorum: there is a third that the manager does not see.
+    @Test
+    void doesNotStopWhoDoesNotAnswerWhileTheQuorumMayRestOnIt() {
+        var view =
+                silent(
+                        Shape.of(
+                                Condition.HEALTHY,
+                                Condition.HEALTHY,
+                                Condition.HEALTHY,
+                                Condition.DEAD,
+                                Condition.DEAD));
+
+        var decision =
+                new QuorumGuard("c", view).pass(new StopMember("h3", "c-3"), "it was asked for");
+
+        assertThat(decision)
+                .isInstanceOfSatisfying(
+                        Refuse.class,
+                        refuse -> assertThat(refuse.code()).isEqualTo(ErrorCode.QUORUM_MARGIN));
+    }
+
+    /// As in an election, or while disks are slow.
+    @Test
+    void doesNotStopAMemberWhileNobodyReadsThroughTheQuorum() {
+        var shape = Shape.of(Condition.HEALTHY, Condition.HEALTHY, Condition.DEAD);
+        var view = silent(silent(shape.view(), 0), 1);
+
+        var decision =
+                new QuorumGuard("c", view).pass(new StopMember("h2", "c-2"), "it was asked for");
+
+        assertThat(decision)
+                .isInstanceOfSatisfying(
+                        Refuse.class,
+                        refuse -> assertThat(refuse.code()).isEqualTo(ErrorCode.QUORUM_MARGIN));
+    }
+
+    /// Its new one is that of no host, so nobody sees from the list whom a stop would hit.
+    @Test
+    void stopsNoVoterWhosePeerUrlWasChangedWhereItCostsTheQuorum() {
+        var view = Shape.of(Condition.HEALTHY, Condition.HEALTHY, Condition.DEAD).view();
+        var list = view.membership().orElseThrow();
+        var members = new ArrayList<>(list.members());
+        var moved = members.get(1);
+        members.set(
+                1,
+                new Membership.Member(
+                        moved.id(),
+                        moved.name(),
+                        List.of("https://10.0.0.9:2380"),
+                        moved.clientUrls(),
+                        false));
+        var changed = new Membership(list.clusterId(), list.raftTerm(), true, members);
+        var seen = new ClusterView(view.at(), Optional.of(changed), view.hosts());
+
+        var decision =
+                new QuorumGuard("c", seen).pass(new StopMember("h2", "c-2"), "it was asked for");
+
+        assertThat(refusal(decision)).isEqualTo(ErrorCode.QUORUM_MARGIN);
+    }
+
+    /// The one whose data was copied has its own host, and goes on.
+    @Test
+    void stopsACopyThatRunsWithTheIdOfAnother() {
+        var view = Shape.of(Condition.HEALTHY, Condition.HEALTHY, Condition.DEAD).view();
+        var hosts = new ArrayList<HostView>(view.hosts());
+        hosts.set(2, hosts.get(2).answering(hosts.getFirst().answer()));
+        var seen = new ClusterView(view.at(), view.membership(), hosts);
+        var stop = new StopMember("h3", "c-3");
+
+        assertThat(Decided.first(new QuorumGuard("c", seen).pass(stop, "it runs twice")))
+                .isEqualTo(stop);
+    }
+
+    @Test
+    void changesNoMembersByAListThatNoReadHasConfirmed() {
+        var view = Shape.of(Condition.HEALTHY, Condition.HEALTHY, Condition.HEALTHY).view();
+        var list = view.membership().orElseThrow();
+        var unconfirmed = new Membership(list.clusterId(), list.raftTerm(), false, list.members());
+        var seen = new ClusterView(view.at(), Optional.of(unconfirmed), view.hosts());
+
+        var decision =
+                new QuorumGuard("c", seen)
+                        .pass(new RemoveMember(Shape.id(3), "c-3"), "it was asked for");
+
+        assertThat(refusal(decision)).isEqualTo(ErrorCode.STALE_VIEW);
+    }
+
+    private static ClusterView silent(Shape shape) {
+        return silent(shape.view(), 2);
+    }
+
+    private static ClusterView silent(ClusterView view, int index) {
+        var hosts = new ArrayList<HostView>(view.hosts());
+        var one = hosts.get(index);
+        hosts.set(
+                index,
+                new HostView(
+                        one.host(),
+                        true,
+                        one.identity(),
+                        one.runningSince(),
+                        one.data(),
+                        one.trouble(),
+                        new ProbeResult.NoResponse("no answer"),
+                        one.signs()));
+        return new ClusterView(view.at(), view.membership(), hosts);
+    }
+
+    private static ClusterView withoutDataOnDisk(Shape shape) {
+        var view = shape.view();
+        var hosts = new ArrayList<HostView>(view.hosts());
+        var second = hosts.get(1);
+        hosts.set(
+                1,
+                new HostView(
+                        second.host(),
+                        true,
+                        second.identity(),
+                        second.runningSince(),
+                        Data.NONE,
+                        second.trouble(),
+                        second.answer(),
+                        second.signs()));
+        return new ClusterView(view.at(), view.membership(), hosts);
+    }
+}

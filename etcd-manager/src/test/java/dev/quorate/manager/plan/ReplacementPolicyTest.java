@@ -1,0 +1,334 @@
+package dev.quorate.manager.plan;
+
+import static dev.quorate.manager.plan.model.Shape.Condition.DEAD;
+import static dev.quorate.manager.plan.model.Shape.Condition.HEALTHY;
+import static dev.quorate.manager.plan.model.Shape.Condition.UNKNOWN;
+import static dev.quorate.manager.plan.model.Shape.Condition.WIPED;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.HostView.Trouble;
+import dev.quorate.manager.plan.model.Decision;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.model.Decision.Wait;
+import dev.quorate.manager.plan.model.MemberCondition.Kind;
+import dev.quorate.manager.plan.model.PlanStep.AddLearner;
+import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
+import dev.quorate.manager.plan.model.RemediationState;
+import dev.quorate.manager.plan.model.Shape;
+import dev.quorate.manager.plan.model.WatchedCluster;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ClusterSpec.ReplacementSettings;
+import dev.quorate.manager.spec.value.MemberId;
+
+import org.junit.jupiter.api.Test;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+
+/// Members that are lost are replaced by others: not too early, not too often, and only where it is
+/// certain.
+class ReplacementPolicyTest {
+    private static final Instant NOW = WatchedCluster.NOW;
+
+    /// Whoever may be alive is looked at, and nothing is given up for a restore.
+    private static final String WHERE_TO_LOOK =
+            "see who answers: quorate cluster status -c c; and what a member says:"
+                    + " quorate member logs MEMBER -c c";
+
+    private static Duration seconds(long seconds) {
+        return Duration.ofSeconds(seconds);
+    }
+
+    @Test
+    void replacesAMemberWhoseDataIsGoneOnlyAfterItsGrace() {
+        var cluster = WatchedCluster.of(HEALTHY, WIPED, HEALTHY);
+
+        assertThat(cluster.ailing(2, Kind.DATA_LOST, seconds(9)).idle().deadline())
+                .isEqualTo(NOW.plusSeconds(1));
+        assertThat(cluster.ailing(2, Kind.DATA_LOST, seconds(10)).step())
+                .isEqualTo(new RemoveMember(new MemberId(2), "c-2"));
+    }
+
+    @Test
+    void doesNotTakeOtherSufferingForTheGraceOfLostData() {
+        WatchedCluster.of(HEALTHY, WIPED, HEALTHY)
+                .ailing(2, Kind.HOST_INSPECTION_FAILED, Duration.ofDays(9))
+                .idle();
+    }
+
+    @Test
+    void replacesAMemberWhoseDataIsDamaged() {
+        var cluster =
+                WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
+                        .troubled(2, new Trouble(true, false, "corrupt: crc mismatch"))
+                        .ailing(2, Kind.DATA_LOST, seconds(11));
+
+        assertThat(cluster.step()).isInstanceOf(RemoveMember.class);
+    }
+
+    /// As when somebody has exchanged the directories of two hosts in the file, and one has ended.
+    @Test
+    void neverTakesForLostWhoseDataLiesOnAnotherHost() {
+        var shape = Shape.of(DEAD, HEALTHY, HEALTHY, HEALTHY, HEALTHY);
+        var cluster = WatchedCluster.of(shape).wanted(shape.spec(5));
+        var hosts = cluster.view().hosts();
+        var exchanged =
+                cluster.host(1, at -> over(at, hosts.get(1)))
+                        .host(2, at -> over(at, hosts.get(0)))
+                        .restarted("h2", WatchedCluster.NOW);
+
+        for (var member : List.of(1, 2)) {
+            assertThat(exchanged.ailing(member, Kind.DATA_LOST, seconds(11)).refusal().code())
+                    .isEqualTo(ErrorCode.IDENTITY_MISMATCH);
+        }
+    }
+
+    @Test
+    void replacesALostMemberWhoseDirectoryWasOnceCopiedToASpareHost() {
+        var cluster = WatchedCluster.of(Shape.of(HEALTHY, WIPED, HEALTHY).with(1));
+        var copied = Shape.of(HEALTHY, DEAD, HEALTHY).view().hosts().get(1);
+
+        assertThat(
+                        cluster.host(4, at -> over(at, copied))
+                                .ailing(2, Kind.DATA_LOST, seconds(11))
+                                .step())
+                .isInstanceOf(RemoveMember.class);
+    }
+
+    @Test
+    void givesNoMemberAPlaceWhosePortAnotherEtcdHas() {
+        var cluster = WatchedCluster.of(Shape.of(HEALTHY, HEALTHY).with(2)).usurped(3);
+
+        assertThat(cluster.step())
+                .isInstanceOfSatisfying(
+                        AddLearner.class, add -> assertThat(add.host()).isEqualTo("h4"));
+    }
+
+    private static HostView over(HostView at, HostView other) {
+        return new HostView(
+                at.host(),
+                true,
+                other.identity(),
+                other.runningSince(),
+                other.data(),
+                other.trouble(),
+                at.answer());
+    }
+
+    @Test
+    void addsAMemberWhereOneWasTakenOut() {
+        assertThat(WatchedCluster.of(Shape.of(HEALTHY, HEALTHY).with(1)).step())
+                .isInstanceOf(AddLearner.class);
+    }
+
+    @Test
+    void showsANumberThatNoCommandHasAppliedAndKeepsToTheOneBefore() {
+        var three = Shape.of(HEALTHY, HEALTHY, HEALTHY).with(2);
+        var two = Shape.of(HEALTHY, HEALTHY).with(3);
+
+        for (var written : List.of(1, 5)) {
+            var whole = WatchedCluster.of(three).wanted(three.spec(written)).applied(3);
+            assertThat(whole.refusal().code()).isEqualTo(ErrorCode.NOT_APPLIED);
+            assertThat(whole.refusal().remedy()).isEqualTo("quorate cluster apply -c c");
+            assertThat(WatchedCluster.of(two).wanted(two.spec(written)).applied(3).step())
+                    .isInstanceOf(AddLearner.class);
+        }
+    }
+
+    @Test
+    void doesNotAddAMemberWhereAnotherHandRemovedOne() {
+        var cluster = WatchedCluster.of(Shape.of(HEALTHY, HEALTHY).with(1));
+        var three = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).vigil();
+
+        assertThat(cluster.remembered(three).refusal().code()).isEqualTo(ErrorCode.REMOVED_OUTSIDE);
+        assertThat(cluster.remembered(RemediationState.NONE).refusal().code())
+                .isEqualTo(ErrorCode.REMOVED_OUTSIDE);
+    }
+
+    @Test
+    void addsAMemberWhereItTookOneOutItselfAlthoughTheJournalBeforeWasLost() {
+        var lost =
+                WatchedCluster.of(Shape.of(HEALTHY, HEALTHY).with(1))
+                        .remembered(RemediationState.NONE);
+
+        assertThat(lost.refusal().code()).isEqualTo(ErrorCode.REMOVED_OUTSIDE);
+        assertThat(lost.replaced(NOW.minusSeconds(3)).step()).isInstanceOf(AddLearner.class);
+    }
+
+    @Test
+    void replacesALostHostByASpareAfterItsGraceOnly() {
+        var cluster = WatchedCluster.of(Shape.of(HEALTHY, UNKNOWN, HEALTHY).with(1));
+
+        cluster.ailing(2, Kind.HOST_INSPECTION_FAILED, seconds(3_599)).idle();
+        assertThat(cluster.ailing(2, Kind.HOST_INSPECTION_FAILED, seconds(3_600)).step())
+                .isInstanceOf(RemoveMember.class);
+    }
+
+    @Test
+    void neverTakesADiskThatHangsForALostHost() {
+        var cluster =
+                WatchedCluster.of(Shape.of(HEALTHY, UNKNOWN, HEALTHY).with(1))
+                        .hanging(2)
+                        .ailing(2, Kind.SILENT, Duration.ofDays(30));
+
+        assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.NOT_SERVING);
+        assertThat(cluster.refusal().hazard()).contains("c-2", "its disk does not answer");
+        assertThat(cluster.refusal().remedy())
+                .endsWith("if its disk is lost: quorate member replace c-2 -c c")
+                .doesNotContain("member logs");
+        assertThat(cluster.ailing(2, Kind.HOST_INSPECTION_FAILED, Duration.ofDays(30)).heal())
+                .isNotInstanceOf(Decision.Proceed.class);
+    }
+
+    @Test
+    void neverTakesAHostThatCannotBeReadForALostOneAndSaysWhy() {
+        var why = "/data/2.quorate.json may not be read by this user";
+        var month = Duration.ofDays(30);
+        var serving =
+                WatchedCluster.of(Shape.of(HEALTHY, HEALTHY, HEALTHY).with(1)).unreadable(2, why);
+        var silent =
+                WatchedCluster.of(Shape.of(HEALTHY, DEAD, HEALTHY).with(1))
+                        .unreadable(2, why)
+                        .ailing(2, Kind.SILENT, month);
+
+        assertThat(serving.ailing(2, Kind.HOST_INSPECTION_FAILED, month).refusal().code())
+                .isEqualTo(ErrorCode.HOST_INSPECTION_FAILED);
+        assertThat(serving.refusal().hazard()).contains("c-2 serves", why);
+        assertThat(silent.refusal().code()).isEqualTo(ErrorCode.NOT_SERVING);
+        assertThat(silent.refusal().hazard()).contains("c-2 does not serve", why);
+    }
+
+    @Test
+    void keepsTheSlotOfALostHostWithoutASpare() {
+        var cluster =
+                WatchedCluster.of(HEALTHY, UNKNOWN, HEALTHY)
+                        .ailing(2, Kind.HOST_INSPECTION_FAILED, seconds(9_999));
+
+        assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.NO_FREE_HOST);
+    }
+
+    @Test
+    void replacesNoLostHostWhileOthersAreNotSeenWell() {
+        var two = Shape.of(HEALTHY, HEALTHY, HEALTHY, UNKNOWN, UNKNOWN).with(1);
+        var cluster =
+                WatchedCluster.of(two)
+                        .wanted(two.spec(5))
+                        .ailing(4, Kind.HOST_INSPECTION_FAILED, seconds(9_999))
+                        .ailing(5, Kind.HOST_INSPECTION_FAILED, seconds(9_999));
+
+        assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.POSSIBLE_PARTITION);
+    }
+
+    @Test
+    void replacesNoMoreADayThanTheBudgetAllows() {
+        var lost =
+                WatchedCluster.of(HEALTHY, WIPED, HEALTHY).ailing(2, Kind.DATA_LOST, seconds(60));
+        var today = lost.replaced(NOW.minusSeconds(80_000), NOW.minusSeconds(40_000));
+        var yesterday = lost.replaced(NOW.minusSeconds(90_000), NOW.minusSeconds(40_000));
+
+        assertThat(today.refusal().code()).isEqualTo(ErrorCode.REPLACEMENT_LIMIT);
+        assertThat(yesterday.step()).isInstanceOf(RemoveMember.class);
+    }
+
+    @Test
+    void addsNoLearnersWithoutEnd() {
+        var cluster =
+                WatchedCluster.of(Shape.of(HEALTHY, HEALTHY).with(1))
+                        .joined(
+                                NOW.minusSeconds(900),
+                                NOW.minusSeconds(600),
+                                NOW.minusSeconds(300));
+
+        assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.REPEATED_JOIN_FAILURE);
+    }
+
+    @Test
+    void replacesNothingWhenAutomaticIsOff() {
+        var cluster = WatchedCluster.of(HEALTHY, WIPED, HEALTHY);
+        var off = new ReplacementSettings(false, seconds(10), seconds(60), 2);
+
+        assertThat(
+                        cluster.wanted(replacing(cluster.spec(), off))
+                                .ailing(2, Kind.DATA_LOST, Duration.ofDays(1))
+                                .refusal()
+                                .code())
+                .isEqualTo(ErrorCode.AUTO_REPLACEMENT_DISABLED);
+    }
+
+    private static ClusterSpec replacing(ClusterSpec spec, ReplacementSettings settings) {
+        return new ClusterSpec(
+                spec.name(),
+                spec.version(),
+                spec.members(),
+                spec.hosts(),
+                spec.etcd(),
+                spec.tls(),
+                settings,
+                spec.backup(),
+                spec.objectives(),
+                spec.drills());
+    }
+
+    @Test
+    void freezesWhenAMajorityIsLost() {
+        var refusal =
+                WatchedCluster.of(Shape.of(HEALTHY, WIPED, WIPED).with(2))
+                        .ailing(2, Kind.DATA_LOST, Duration.ofDays(1))
+                        .ailing(3, Kind.DATA_LOST, Duration.ofDays(1))
+                        .refusal();
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.QUORUM_LOST);
+        assertThat(refusal.remedy()).contains("quorate restore plan");
+    }
+
+    @Test
+    void actsOnNoListThatNoQuorumConfirmed() {
+        for (var shape :
+                List.of(
+                        Shape.of(HEALTHY, UNKNOWN, UNKNOWN).with(2),
+                        Shape.of(HEALTHY, WIPED, UNKNOWN).with(2),
+                        Shape.of(UNKNOWN, UNKNOWN, UNKNOWN).with(3))) {
+            var cluster = WatchedCluster.of(shape);
+            for (var member = 1; member <= 3; member++) {
+                cluster = cluster.ailing(member, Kind.HOST_INSPECTION_FAILED, Duration.ofDays(3));
+            }
+
+            assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.QUORUM_UNCONFIRMED);
+            assertThat(cluster.refusal().remedy()).isEqualTo(WHERE_TO_LOOK);
+        }
+    }
+
+    @Test
+    void takesAFrozenMajorityForNoLoss() {
+        var cluster = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).frozen(2).frozen(3);
+
+        assertThat(cluster.heal()).isInstanceOf(Wait.class);
+        assertThat(cluster.heal(NOW.minusSeconds(60)))
+                .isInstanceOfSatisfying(
+                        Refuse.class,
+                        refusal -> {
+                            assertThat(refusal.code()).isEqualTo(ErrorCode.QUORUM_UNCONFIRMED);
+                            assertThat(refusal.hazard()).contains("h2, h3").doesNotContain("h1");
+                            assertThat(refusal.remedy()).isEqualTo(WHERE_TO_LOOK);
+                        });
+    }
+
+    @Test
+    void saysTheSameOfAMemberThatWasAheadHoweverFarTheOthersAre() {
+        var refusal =
+                WatchedCluster.of(HEALTHY, WIPED, HEALTHY)
+                        .ailing(2, Kind.DATA_LOST, seconds(60))
+                        .onceAt(Map.of(new MemberId(2), Shape.INDEX + 7))
+                        .refusal();
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.MEMBER_AHEAD);
+        assertThat(refusal.hazard())
+                .contains(Long.toString(Shape.INDEX + 7))
+                .doesNotContain(Long.toString(Shape.INDEX));
+    }
+}

@@ -1,0 +1,272 @@
+package dev.quorate.manager.plan;
+
+import static dev.quorate.manager.plan.model.Decided.refusal;
+import static dev.quorate.manager.plan.model.Shape.Condition.DEAD;
+import static dev.quorate.manager.plan.model.Shape.Condition.HEALTHY;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.manager.observe.DataOwner;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.HostView.Signs;
+import dev.quorate.manager.observe.HostView.Trouble;
+import dev.quorate.manager.plan.model.Decision.Converged;
+import dev.quorate.manager.plan.model.Decision.Proceed;
+import dev.quorate.manager.plan.model.Decision.Wait;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.MemberCondition.Kind;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.plan.model.PlanStep.StartMember;
+import dev.quorate.manager.plan.model.Shape;
+import dev.quorate.manager.plan.model.WatchedCluster;
+
+import org.junit.jupiter.api.Test;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+/// Members that ended are started again, with patience.
+class RestartPolicyTest {
+    private static final Instant NOW = WatchedCluster.NOW;
+
+    /// One a minute, more than are taken for accidents.
+    private static final Instant[] MANY =
+            LongStream.of(600, 540, 480, 420, 360, 300)
+                    .mapToObj(NOW::minusSeconds)
+                    .toArray(Instant[]::new);
+
+    @Test
+    void isContentWithAHealthyCluster() {
+        assertThat(WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).heal())
+                .isInstanceOf(Converged.class);
+    }
+
+    @Test
+    void startsAMemberThatEndedAtOnce() {
+        assertThat(WatchedCluster.of(HEALTHY, DEAD, HEALTHY).step())
+                .isInstanceOfSatisfying(
+                        StartMember.class,
+                        start -> {
+                            assertThat(start.host()).isEqualTo("h2");
+                            assertThat(start.mode()).isInstanceOf(PlanStep.StartMode.Resume.class);
+                        });
+    }
+
+    @Test
+    void startsAllMembersAfterAPowerCut() {
+        assertThat(WatchedCluster.of(DEAD, DEAD, DEAD).step()).isInstanceOf(StartMember.class);
+    }
+
+    @Test
+    void pausesLongerBeforeEachFurtherStart() {
+        var cluster = WatchedCluster.of(HEALTHY, DEAD, HEALTHY);
+        var justNow = cluster.restarted("h2", NOW.minusSeconds(5), NOW.minusSeconds(1));
+        var longAgo = cluster.restarted("h2", NOW.minusSeconds(9), NOW.minusSeconds(3));
+
+        assertThat(justNow.idle().deadline()).isEqualTo(NOW.plusSeconds(1));
+        assertThat(longAgo.step()).isInstanceOf(StartMember.class);
+    }
+
+    /// It was stopped before another took its place, and its record still lies there.
+    @Test
+    void waitsForNobodyWhoWasReplacedOnADeadDisk() {
+        var replaced =
+                new DataOwner(
+                        true,
+                        "c-9",
+                        "run-1",
+                        "c-9",
+                        Optional.of(Shape.id(9)),
+                        DataOwner.Stage.JOINED);
+        var cluster =
+                WatchedCluster.of(Shape.of(HEALTHY, HEALTHY, HEALTHY).with(1))
+                        .host(
+                                4,
+                                at ->
+                                        new HostView(
+                                                at.host(),
+                                                true,
+                                                Optional.of(replaced),
+                                                Optional.empty(),
+                                                HostView.Data.UNREADABLE,
+                                                Optional.empty(),
+                                                at.answer()))
+                        .stopped("c-4");
+
+        assertThat(cluster.heal()).isInstanceOf(Converged.class);
+    }
+
+    /// Two processes of one member may vote twice.
+    @Test
+    void neverStartsWhatAMemberHasLeftThatWasMoved() {
+        var cluster = WatchedCluster.of(HEALTHY, HEALTHY, DEAD);
+        var moved = cluster.moved(3, true);
+
+        assertThat(moved.refusal().code()).isEqualTo(ErrorCode.IDENTITY_MISMATCH);
+        assertThat(moved.refusal().remedy()).contains("member update 0000000000000003 --peer-urls");
+        assertThat(moved.stopped("c-3").refusal().code()).isEqualTo(ErrorCode.IDENTITY_MISMATCH);
+        assertThat(cluster.moved(3, false).heal()).isNotInstanceOf(Proceed.class);
+        assertThat(moved.asked(new Intent.Reconcile())).isInstanceOf(Wait.class);
+        assertThat(refusal(moved.asked(new Intent.Start(List.of("h3")))))
+                .isEqualTo(ErrorCode.STALE_DATA_COPY);
+    }
+
+    /// As with `member update`, which asks for a restart.
+    @Test
+    void startsAMemberWhosePeerUrlAloneIsAnother() {
+        assertThat(WatchedCluster.of(HEALTHY, HEALTHY, DEAD).readdressed(3).step())
+                .isInstanceOf(StartMember.class);
+    }
+
+    @Test
+    void neverStartsACopyWhileItsMembersOwnPlaceCannotBeRead() {
+        assertThat(withCopy(HEALTHY, HEALTHY, DEAD).hanging(3).heal())
+                .isNotInstanceOf(Proceed.class);
+    }
+
+    /// Nobody can tell which is the copy while there is no list, as after a power cut.
+    @Test
+    void startsOneOfTwoThatHaveTheSameId() {
+        var begun = withCopy(DEAD, DEAD, DEAD).frozen(1).frozen(2);
+
+        assertThat(begun.step())
+                .isInstanceOfSatisfying(
+                        StartMember.class, start -> assertThat(start.host()).isEqualTo("h3"));
+        assertThat(begun.frozen(3).heal()).isNotInstanceOf(Proceed.class);
+        assertThat(withCopy(HEALTHY, HEALTHY, DEAD).frozen(4).refusal().hazard())
+                .contains("c-3 is not started on host h3", "a copy");
+    }
+
+    /// The data of the third member lies on a fourth host as well.
+    private static WatchedCluster withCopy(Shape.Condition... members) {
+        var cluster = WatchedCluster.of(Shape.of(members).with(1));
+        var original = cluster.view().hosts().get(2);
+        return cluster.host(
+                4,
+                at ->
+                        new HostView(
+                                at.host(),
+                                true,
+                                original.identity(),
+                                Optional.empty(),
+                                original.data(),
+                                Optional.empty(),
+                                at.answer()));
+    }
+
+    @Test
+    void startsTheOthersWhileOneIsPaused() {
+        assertThat(WatchedCluster.of(HEALTHY, DEAD, DEAD).restarted("h2", NOW).step())
+                .isInstanceOfSatisfying(
+                        StartMember.class, start -> assertThat(start.host()).isEqualTo("h3"));
+    }
+
+    @Test
+    void showsAMemberThatEndsEachTimeWithItsCauseAndFightsNoFurther() {
+        var refusal =
+                WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
+                        .troubled(2, new Trouble(false, true, "config: unknown flag: --x"))
+                        .restarted("h2", MANY)
+                        .refusal();
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.CRASH_LOOP);
+        assertThat(refusal.hazard()).contains("unknown flag: --x");
+        assertThat(refusal.remedy())
+                .contains("quorate member logs c-2 -c c", "quorate member start c-2 -c c");
+    }
+
+    @Test
+    void replacesNobodyWhoIsKilledAgainAndAgain() {
+        var cluster =
+                WatchedCluster.of(Shape.of(HEALTHY, DEAD, HEALTHY).with(1))
+                        .restarted("h2", MANY)
+                        .ailing(2, Kind.DOWN, Duration.ofDays(3));
+
+        assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.CRASH_LOOP);
+    }
+
+    @Test
+    void neverTakesAFrozenMemberForALoss() {
+        var frozen = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).frozen(2);
+        var soon = frozen.ailing(2, Kind.SILENT, Duration.ofSeconds(5));
+        var days = frozen.ailing(2, Kind.SILENT, Duration.ofDays(3));
+
+        assertThat(soon.heal())
+                .isInstanceOfSatisfying(Wait.class, wait -> assertThat(wait.idle()).isFalse());
+        assertThat(days.refusal().code()).isEqualTo(ErrorCode.NOT_SERVING);
+    }
+
+    @Test
+    void triesALastingCrashLoopAFewTimesADay() {
+        var cluster = WatchedCluster.of(HEALTHY, DEAD, HEALTHY);
+
+        assertThat(cluster.restarted("h2", bursts(Duration.ofMinutes(61))).refusal().code())
+                .isEqualTo(ErrorCode.CRASH_LOOP);
+        assertThat(cluster.restarted("h2", bursts(Duration.ofHours(6))).step())
+                .isInstanceOf(StartMember.class);
+    }
+
+    /// Three hours with six starts each, a second apart.
+    ///
+    /// @param ago when the last was
+    private static Instant[] bursts(Duration ago) {
+        return IntStream.range(0, 18)
+                .mapToObj(i ->
+                        NOW.minus(ago).minus(Duration.ofHours(2 - i / 6)).minusSeconds(5 - i % 6))
+                .toArray(Instant[]::new);
+    }
+
+    @Test
+    void startsAMemberThatIsKilledNowAndThenEachTime() {
+        var everyHour =
+                LongStream.rangeClosed(1, 20)
+                        .mapToObj(i -> NOW.minus(Duration.ofHours(21 - i)))
+                        .toArray(Instant[]::new);
+
+        assertThat(WatchedCluster.of(HEALTHY, DEAD, HEALTHY).restarted("h2", everyHour).step())
+                .isInstanceOf(StartMember.class);
+    }
+
+    @Test
+    void startsAMemberOnceItsDiskHasSpaceAgain() {
+        var full =
+                WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
+                        .troubled(2, new Trouble(false, false, "disk full: no space left"))
+                        .restarted("h2", MANY);
+
+        var refusal = full.showing(2, free(3 << 20)).refusal();
+        assertThat(refusal.hazard()).contains("less than 4 MiB are free in /data/2");
+        assertThat(refusal.remedy()).contains("quorate member quarantine list");
+        assertThat(full.showing(2, free(1 << 30)).step()).isInstanceOf(StartMember.class);
+    }
+
+    private static Signs free(long bytes) {
+        return new Signs(OptionalLong.empty(), "", List.of(), OptionalLong.of(bytes), false);
+    }
+
+    @Test
+    void saysWhereToLookWhenNoLogNamesTheCause() {
+        var refusal = WatchedCluster.of(HEALTHY, DEAD, HEALTHY).restarted("h2", MANY).refusal();
+
+        assertThat(refusal.hazard()).contains("want of memory", "dmesg");
+    }
+
+    @Test
+    void namesTheClusterWhoseMemberHasTakenThePlace() {
+        var refusal =
+                WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
+                        .troubled(2, new Trouble(false, true, "port taken: address in use"))
+                        .usurped(2)
+                        .restarted("h2", MANY)
+                        .refusal();
+
+        assertThat(refusal.hazard())
+                .contains("port taken", "belongs to cluster 0000000000000bad, expected");
+    }
+}

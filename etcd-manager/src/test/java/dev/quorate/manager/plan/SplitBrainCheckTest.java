@@ -1,0 +1,149 @@
+package dev.quorate.manager.plan;
+
+import static dev.quorate.manager.plan.model.Decided.first;
+import static dev.quorate.manager.plan.model.Decided.refusal;
+import static dev.quorate.manager.plan.model.Shape.Condition.DEAD;
+import static dev.quorate.manager.plan.model.Shape.Condition.HEALTHY;
+import static dev.quorate.manager.plan.model.Shape.id;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.HostView.Trouble;
+import dev.quorate.manager.observe.Membership;
+import dev.quorate.manager.plan.model.Decision;
+import dev.quorate.manager.plan.model.Decision.Wait;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep.QuarantineData;
+import dev.quorate.manager.plan.model.PlanStep.StopMember;
+import dev.quorate.manager.plan.model.Shape;
+import dev.quorate.manager.plan.model.WatchedCluster;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// Somebody has started `c-1` with `--force-new-cluster`, and its list names nobody else.
+class SplitBrainCheckTest {
+    private static final Shape SHAPE = Shape.of(HEALTHY, HEALTHY, HEALTHY);
+    private static final String TOLD = "c-1 says one thing, and c-2 another";
+
+    @Test
+    void whoServesIsNeverStoppedAsALeftover() {
+        var forced = WatchedCluster.of(SHAPE).seen(alone(""));
+
+        assertThat(forced.heal()).isInstanceOf(Wait.class);
+        assertThat(forced.heal(Shape.NOW.minusSeconds(900))).isInstanceOf(Wait.class);
+        assertThat(decide(new Intent.Reconcile(), alone(""))).isInstanceOf(Wait.class);
+    }
+
+    static Stream<Intent> unchosen() {
+        return Stream.of(
+                new Intent.Repair(),
+                new Intent.Reconcile(),
+                new Intent.Replace(id(1), Optional.empty()),
+                new Intent.Restart(List.of("h1"), true),
+                new Intent.Stop(List.of("h2"), false));
+    }
+
+    @ParameterizedTest
+    @MethodSource("unchosen")
+    void nothingIsDoneWhileTheClusterRunsTwice(Intent intent) {
+        var decision = decide(intent, alone(TOLD));
+
+        assertThat(refusal(decision)).isEqualTo(ErrorCode.SPLIT_BRAIN);
+        assertThat(decision.toString()).contains(TOLD, "quorate member stop MEMBER -c c");
+    }
+
+    @Test
+    void aPersonMayChooseWhichOneEnds() {
+        var stop = new Intent.Stop(List.of("h1"), true);
+
+        assertThat(first(decide(stop, alone(TOLD)))).isEqualTo(new StopMember("h1", "c-1"));
+    }
+
+    @Test
+    void unaskedNobodySetsAsideWhatMayBeTheOnlyCopy() {
+        var shape = Shape.of(HEALTHY, HEALTHY, DEAD);
+        var removed = WatchedCluster.of(shape).seen(listing(shape, 2, ""));
+
+        var newer = removed.onceAt(Map.of(id(3), Shape.INDEX + 1));
+        assertThat(newer.refusal().code()).isEqualTo(ErrorCode.MEMBER_AHEAD);
+        assertThat(newer.refusal().remedy()).contains("quorate cluster apply -c c");
+
+        // Somebody may be about to put another there.
+        var older = removed.onceAt(Map.of(id(3), Shape.INDEX));
+        assertThat(older.refusal().code()).isEqualTo(ErrorCode.REMOVED_OUTSIDE);
+        assertThat(older.wanted(shape.spec(2)).step())
+                .isEqualTo(new QuarantineData("h3", "c-3", "removed"));
+    }
+
+    private static Decision decide(Intent intent, ClusterView view) {
+        return new Planner().decide(SHAPE.spec(3), view, SHAPE.asking(intent), Shape.NOW);
+    }
+
+    /// They end by themselves when they hear from `c-1` that they were removed.
+    @Test
+    void unaskedNobodySetsAsideTheMajorityThatAnotherHandHasRemoved() {
+        var removed = new Trouble(false, false, "removed: the member has been removed");
+        var forced =
+                WatchedCluster.of(SHAPE)
+                        .seen(alone(""))
+                        .troubled(2, removed)
+                        .troubled(3, removed)
+                        .onceAt(Map.of(id(2), 1L));
+
+        assertThat(forced.refusal().code()).isEqualTo(ErrorCode.REMOVED_OUTSIDE);
+        assertThat(forced.refusal().hazard()).contains("c-2 may have");
+        var asked = decide(new Intent.Reconcile(), forced.view());
+        assertThat(first(asked)).isEqualTo(new QuarantineData("h2", "c-2", "removed"));
+        assertThat(asked.toString()).contains("c-2 may have");
+        var adopted =
+                new Planner()
+                        .decide(
+                                SHAPE.spec(3),
+                                forced.view(),
+                                SHAPE.asking(new Intent.Reconcile()).unattended(),
+                                Shape.NOW);
+        assertThat(refusal(adopted))
+                .as("a command that its person has left, and the daemon goes on with")
+                .isEqualTo(ErrorCode.REMOVED_OUTSIDE);
+    }
+
+    /// An election, or a slow disk, keeps the others from reading through their quorum for a
+    /// moment.
+    @Test
+    void unaskedNobodyStopsTheMajorityThatAnotherHandHasRemoved() {
+        var forced = WatchedCluster.of(SHAPE).seen(alone("")).frozen(2).frozen(3);
+
+        assertThat(forced.refusal().code()).isEqualTo(ErrorCode.REMOVED_OUTSIDE);
+        assertThat(first(decide(new Intent.Reconcile(), forced.view())))
+                .isEqualTo(new StopMember("h2", "c-2"));
+    }
+
+    /// As `c-1` sees it.
+    private static ClusterView alone(String split) {
+        return listing(SHAPE, 1, split);
+    }
+
+    private static ClusterView listing(Shape shape, int members, String split) {
+        var view = shape.view();
+        var list = view.membership().orElseThrow();
+        return new ClusterView(
+                view.at(),
+                Optional.of(
+                        new Membership(
+                                list.clusterId(),
+                                list.raftTerm(),
+                                true,
+                                list.members().subList(0, members),
+                                split)),
+                view.hosts());
+    }
+}

@@ -1,0 +1,86 @@
+package dev.quorate.manager.plan.model;
+
+import static dev.quorate.manager.plan.model.Shape.Condition.DEAD;
+import static dev.quorate.manager.plan.model.Shape.Condition.HEALTHY;
+import static dev.quorate.manager.plan.model.Shape.Condition.WIPED;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.manager.observe.HostView.Signs;
+import dev.quorate.manager.plan.model.MemberCondition.Kind;
+import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
+import dev.quorate.manager.plan.model.PlanStep.StartMember;
+import dev.quorate.manager.plan.model.PlanStep.StopMember;
+import dev.quorate.manager.spec.value.MemberId;
+
+import org.junit.jupiter.api.Test;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+
+/// A member whose data was set back to an older copy never votes again.
+class RollbackDetectorTest {
+    private static final MemberId SECOND = new MemberId(2);
+
+    /// The log on a member's disk ends here.
+    static Signs logEnd(long index) {
+        return new Signs(OptionalLong.of(index), "", List.of());
+    }
+
+    @Test
+    void neverStartsAMemberThatWasRolledBackAndReplacesItAfterItsGrace() {
+        var cluster = WatchedCluster.of(HEALTHY, DEAD, HEALTHY).showing(2, logEnd(40));
+        var rolledBack = cluster.onceAt(Map.of(SECOND, 41L));
+
+        assertThat(rolledBack.ailing(2, Kind.DATA_LOST, Duration.ofSeconds(9)).idle().reason())
+                .contains("rolled back", "entry 40", "seen at 41");
+        assertThat(rolledBack.ailing(2, Kind.DATA_LOST, Duration.ofSeconds(10)).step())
+                .isEqualTo(new RemoveMember(SECOND, "c-2"));
+        assertThat(cluster.onceAt(Map.of(SECOND, 40L)).step()).isInstanceOf(StartMember.class);
+    }
+
+    @Test
+    void startsNoRolledBackMemberToGetAQuorum() {
+        var cluster =
+                WatchedCluster.of(DEAD, DEAD, DEAD)
+                        .showing(1, logEnd(40))
+                        .showing(2, logEnd(90))
+                        .onceAt(Map.of(new MemberId(1), 80L, SECOND, 90L));
+
+        assertThat(cluster.step())
+                .isInstanceOfSatisfying(
+                        StartMember.class, start -> assertThat(start.host()).isEqualTo("h2"));
+    }
+
+    @Test
+    void stopsARolledBackMemberThatRunsIfTheQuorumCanSpareIt() {
+        var cluster =
+                WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY)
+                        .ailing(2, Kind.ROLLED_BACK, Duration.ZERO);
+
+        assertThat(cluster.step()).isEqualTo(new StopMember("h2", "c-2"));
+    }
+
+    @Test
+    void freezesWhereARolledBackMemberHoldsTheQuorum() {
+        var refusal =
+                WatchedCluster.of(HEALTHY, HEALTHY, WIPED)
+                        .ailing(2, Kind.ROLLED_BACK, Duration.ZERO)
+                        .refusal();
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.ROLLED_BACK);
+        assertThat(refusal.hazard()).contains("c-2", "must not run", "healthy 1");
+    }
+
+    @Test
+    void replacesARolledBackMemberOnceItIsStopped() {
+        var cluster =
+                WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
+                        .ailing(2, Kind.ROLLED_BACK, Duration.ofSeconds(10));
+
+        assertThat(cluster.step()).isInstanceOf(RemoveMember.class);
+    }
+}

@@ -1,0 +1,372 @@
+package dev.quorate.manager.plan.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.HostView.Signs;
+import dev.quorate.manager.observe.HostView.Trouble;
+import dev.quorate.manager.observe.Membership;
+import dev.quorate.manager.observe.Membership.Member;
+import dev.quorate.manager.observe.ProbeResult.ForeignCluster;
+import dev.quorate.manager.observe.ProbeResult.NoResponse;
+import dev.quorate.manager.plan.PlanPreview;
+import dev.quorate.manager.plan.Planner;
+import dev.quorate.manager.plan.model.ClusterHistory.OpenOperation;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.model.Decision.Wait;
+import dev.quorate.manager.plan.model.RemediationState.Maintenance;
+import dev.quorate.manager.plan.model.RemediationState.Pause;
+import dev.quorate.manager.plan.model.RemediationState.Suspensions;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.value.MemberId;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+
+/// A cluster that somebody watches over, for tests of what is done unasked: how it looks, and what
+/// is remembered of it. Each change makes another.
+///
+/// @param appliedIndexes the highest ever seen of each member
+public record WatchedCluster(
+        Shape shape,
+        ClusterSpec spec,
+        ClusterView view,
+        Map<MemberId, Long> appliedIndexes,
+        RemediationState vigil) {
+    public static final Instant NOW = Shape.NOW;
+
+    public static WatchedCluster of(Shape.Condition... members) {
+        return of(Shape.of(members));
+    }
+
+    /// Three members are wanted, and the journal knows all voters.
+    public static WatchedCluster of(Shape shape) {
+        var vigil = shape.asking(new Intent.Repair()).vigil();
+        return new WatchedCluster(
+                shape,
+                shape.spec(3),
+                shape.view(),
+                Map.of(),
+                new RemediationState(
+                        Map.of(),
+                        Map.of(),
+                        Set.of(),
+                        vigil.voters(),
+                        List.of(),
+                        List.of(),
+                        Suspensions.NONE,
+                        Optional.empty()));
+    }
+
+    public WatchedCluster wanted(ClusterSpec other) {
+        return new WatchedCluster(shape, other, view, appliedIndexes, vigil);
+    }
+
+    public WatchedCluster seen(ClusterView other) {
+        return new WatchedCluster(shape, spec, other, appliedIndexes, vigil);
+    }
+
+    public WatchedCluster remembered(RemediationState other) {
+        return new WatchedCluster(shape, spec, view, appliedIndexes, other);
+    }
+
+    public WatchedCluster onceAt(Map<MemberId, Long> indexes) {
+        return new WatchedCluster(shape, spec, view, indexes, vigil);
+    }
+
+    /// The host of a member looks otherwise.
+    public WatchedCluster host(int number, UnaryOperator<HostView> change) {
+        var hosts = new ArrayList<>(view.hosts());
+        hosts.set(number - 1, change.apply(hosts.get(number - 1)));
+        return seen(new ClusterView(view.at(), view.membership(), hosts));
+    }
+
+    /// Nothing runs there, and it is known why.
+    public WatchedCluster troubled(int number, Trouble trouble) {
+        return host(
+                number,
+                at ->
+                        new HostView(
+                                at.host(),
+                                true,
+                                at.identity(),
+                                Optional.empty(),
+                                at.data(),
+                                Optional.of(trouble),
+                                new NoResponse("nothing runs")));
+    }
+
+    /// Its process runs and answers nothing, as after SIGSTOP.
+    public WatchedCluster frozen(int number) {
+        return host(
+                number,
+                at ->
+                        new HostView(
+                                at.host(),
+                                true,
+                                at.identity(),
+                                Optional.of(NOW.minusSeconds(900)),
+                                at.data(),
+                                Optional.empty(),
+                                new NoResponse("deadline exceeded")));
+    }
+
+    /// Its host's disk does not answer, and neither does the member.
+    public WatchedCluster hanging(int number) {
+        return host(
+                number,
+                at ->
+                        new HostView(
+                                at.host(),
+                                false,
+                                Optional.empty(),
+                                Optional.empty(),
+                                HostView.Data.UNREADABLE,
+                                Optional.empty(),
+                                new NoResponse("deadline exceeded")));
+    }
+
+    /// Its member is as it was; what lies on its host cannot be read.
+    public WatchedCluster unreadable(int number, String why) {
+        return host(
+                number,
+                at ->
+                        new HostView(
+                                at.host(),
+                                false,
+                                Optional.empty(),
+                                Optional.empty(),
+                                HostView.Data.UNREADABLE,
+                                Optional.of(new Trouble(false, false, why)),
+                                at.answer()));
+    }
+
+    /// Somebody has moved its member to a host that the specification does not name.
+    ///
+    /// @param confirmed whether the quorum tells so
+    public WatchedCluster moved(int number, boolean confirmed) {
+        return listed(number, List.of("https://10.0.9.9:2379"), confirmed);
+    }
+
+    /// Somebody has written the peer URL of its member otherwise.
+    public WatchedCluster readdressed(int number) {
+        return listed(number, List.of(Shape.host(number).clientUrl()), true);
+    }
+
+    private WatchedCluster listed(int number, List<String> clientUrls, boolean confirmed) {
+        var list = view.membership().orElseThrow();
+        var members =
+                list.members().stream()
+                        .map(member ->
+                                member.id().equals(Shape.id(number))
+                                        ? new Member(
+                                                member.id(),
+                                                member.name(),
+                                                List.of("https://10.0.9.9:2380"),
+                                                clientUrls,
+                                                member.learner())
+                                        : member)
+                        .toList();
+        var other = new Membership(list.clusterId(), list.raftTerm(), confirmed, members);
+        return seen(new ClusterView(view.at(), Optional.of(other), view.hosts()));
+    }
+
+    /// Another cluster's member answers there.
+    public WatchedCluster usurped(int number) {
+        return host(number, at -> at.answering(new ForeignCluster(0xbad, Shape.CLUSTER)));
+    }
+
+    public WatchedCluster showing(int number, Signs signs) {
+        return host(
+                number,
+                at ->
+                        new HostView(
+                                at.host(),
+                                at.reachable(),
+                                at.identity(),
+                                at.runningSince(),
+                                at.data(),
+                                at.trouble(),
+                                at.answer(),
+                                signs));
+    }
+
+    /// Its disk can be read and takes no writes, as ext4 leaves it after an error.
+    public WatchedCluster readOnly(int number) {
+        return showing(
+                number, new Signs(OptionalLong.empty(), "", List.of(), OptionalLong.empty(), true));
+    }
+
+    public WatchedCluster ailing(int member, MemberCondition.Kind kind, Duration lasting) {
+        var ailments = new HashMap<>(vigil.ailments());
+        ailments.put(new MemberId(member), new MemberCondition(kind, lasting));
+        return remembered(
+                new RemediationState(
+                        ailments,
+                        vigil.restarts(),
+                        vigil.stopped(),
+                        vigil.voters(),
+                        vigil.replacements(),
+                        vigil.additions(),
+                        vigil.orders(),
+                        vigil.applied()));
+    }
+
+    /// The daemon has started the member of a host at these times.
+    public WatchedCluster restarted(String host, Instant... at) {
+        return remembered(
+                new RemediationState(
+                        vigil.ailments(),
+                        Map.of(host, List.of(at)),
+                        vigil.stopped(),
+                        vigil.voters(),
+                        vigil.replacements(),
+                        vigil.additions(),
+                        vigil.orders(),
+                        vigil.applied()));
+    }
+
+    /// The daemon has taken out voters for good at these times.
+    public WatchedCluster replaced(Instant... at) {
+        return remembered(
+                new RemediationState(
+                        vigil.ailments(),
+                        vigil.restarts(),
+                        vigil.stopped(),
+                        vigil.voters(),
+                        List.of(at),
+                        vigil.additions(),
+                        vigil.orders(),
+                        vigil.applied()));
+    }
+
+    /// The daemon has asked at these times for learners that never came to a vote.
+    public WatchedCluster joined(Instant... at) {
+        return remembered(
+                new RemediationState(
+                        vigil.ailments(),
+                        vigil.restarts(),
+                        vigil.stopped(),
+                        vigil.voters(),
+                        vigil.replacements(),
+                        List.of(at),
+                        vigil.orders(),
+                        vigil.applied()));
+    }
+
+    /// A person has stopped these members.
+    public WatchedCluster stopped(String... members) {
+        return remembered(
+                new RemediationState(
+                        vigil.ailments(),
+                        vigil.restarts(),
+                        Set.of(members),
+                        vigil.voters(),
+                        vigil.replacements(),
+                        vigil.additions(),
+                        vigil.orders(),
+                        vigil.applied()));
+    }
+
+    /// A command has last asked for so many voters.
+    public WatchedCluster applied(int members) {
+        return remembered(
+                new RemediationState(
+                        vigil.ailments(),
+                        vigil.restarts(),
+                        vigil.stopped(),
+                        vigil.voters(),
+                        vigil.replacements(),
+                        vigil.additions(),
+                        vigil.orders(),
+                        Optional.of(members)));
+    }
+
+    WatchedCluster paused(String reason, String person) {
+        return ordered(new Suspensions(Optional.of(new Pause(reason, person, NOW)), Map.of()));
+    }
+
+    /// A person works on this member.
+    WatchedCluster maintained(int member, Instant until) {
+        var order = new Maintenance("c-" + member, "ann", NOW.minusSeconds(9), until);
+        return ordered(new Suspensions(Optional.empty(), Map.of("h" + member, order)));
+    }
+
+    private WatchedCluster ordered(Suspensions orders) {
+        return remembered(
+                new RemediationState(
+                        vigil.ailments(),
+                        vigil.restarts(),
+                        vigil.stopped(),
+                        vigil.voters(),
+                        vigil.replacements(),
+                        vigil.additions(),
+                        orders,
+                        vigil.applied()));
+    }
+
+    public Decision heal() {
+        return heal(NOW);
+    }
+
+    /// What comes of a command.
+    public Decision asked(Intent intent) {
+        return new Planner().decide(spec, view, shape.asking(intent), NOW);
+    }
+
+    /// @param since when it was last whole
+    public Decision heal(Instant since) {
+        return new Planner().decide(spec, view, healing(since), NOW);
+    }
+
+    public PlanPreview preview() {
+        return PlanPreview.of(spec, view, healing(NOW), NOW);
+    }
+
+    /// All that is refused or waited for.
+    public List<Decision> standing() {
+        return new Planner().advise(spec, view, healing(NOW), NOW).standing().orElse(List.of());
+    }
+
+    private ClusterHistory healing(Instant since) {
+        var known = shape.asking(new Intent.Repair());
+        var open = new OpenOperation("", new Intent.Repair(), since, since, Map.of());
+        return new ClusterHistory(
+                Optional.of(open),
+                known.joins(),
+                appliedIndexes,
+                known.namesUsed(),
+                known.incarnation(),
+                vigil);
+    }
+
+    /// What is done next.
+    public PlanStep step() {
+        return Decided.first(heal());
+    }
+
+    /// Why nothing is done; what to type is said with it.
+    public Refuse refusal() {
+        var decision = heal();
+        assertThat(decision).isInstanceOf(Refuse.class);
+        assertThat(((Refuse) decision).remedy()).contains("quorate ");
+        return (Refuse) decision;
+    }
+
+    /// What is waited for, with nothing under way.
+    public Wait idle() {
+        var decision = heal();
+        assertThat(decision)
+                .isInstanceOfSatisfying(Wait.class, wait -> assertThat(wait.idle()).isTrue());
+        return (Wait) decision;
+    }
+}

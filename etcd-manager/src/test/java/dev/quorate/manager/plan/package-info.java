@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.manager.plan;
-
-import org.jspecify.annotations.NullMarked;

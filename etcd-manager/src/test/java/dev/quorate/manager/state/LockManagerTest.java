@@ -1,0 +1,256 @@
+package dev.quorate.manager.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.manager.host.local.ProcessStart;
+import dev.quorate.manager.state.LockManager.Holder;
+import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.file.FileLockManager;
+import dev.quorate.manager.state.file.StateDirectory;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/// One holder at a time, and none that blocks the others for ever.
+class LockManagerTest {
+    @TempDir private Path directory;
+    private LockManager holds;
+
+    @BeforeEach
+    void open() {
+        holds = new FileLockManager(directory);
+    }
+
+    private Path file(long epoch) {
+        return directory.resolve("operation.hold.%010d.json".formatted(epoch));
+    }
+
+    /// As a process leaves it that was killed or stopped.
+    private void leave(long epoch, long pid, Optional<ProcessStart> started, Instant beat)
+            throws IOException {
+        leave(epoch, pid, started, ProcessStart.namespace(), beat);
+    }
+
+    private void leave(
+            long epoch, long pid, Optional<ProcessStart> started, String namespace, Instant beat)
+            throws IOException {
+        StateDirectory.write(
+                file(epoch),
+                new Holder(
+                        "member replace",
+                        pid,
+                        Instant.EPOCH,
+                        started,
+                        Optional.of(namespace),
+                        "ann",
+                        false,
+                        epoch,
+                        beat,
+                        false));
+        Files.setLastModifiedTime(file(epoch), FileTime.from(beat));
+    }
+
+    private static Optional<ProcessStart> startOfThisProcess() {
+        return ProcessStart.of(ProcessHandle.current().pid());
+    }
+
+    @Test
+    void epochsGoOnWhereTheirFilesAreLost() throws IOException {
+        holds = new FileLockManager(directory, () -> 7);
+
+        for (var next : List.of(8L, 9L)) {
+            try (var _ = holds.take(Role.OPERATION, "cluster scale 3", "ann")) {
+                assertThat(holds.holder(Role.OPERATION).map(Holder::epoch)).contains(next);
+            }
+        }
+    }
+
+    @Test
+    void aSecondIsToldWhoHoldsIt() throws IOException {
+        try (var _ = holds.take(Role.OPERATION, "cluster scale 3", "ann")) {
+            assertThatThrownBy(() -> holds.take(Role.OPERATION, "member stop", "bob"))
+                    .isInstanceOf(OperatorException.class)
+                    .hasMessageContaining("cluster scale 3 by ann");
+            assertThat(holds.holder(Role.OPERATION).map(Holder::what)).contains("cluster scale 3");
+        }
+        assertThat(holds.holder(Role.OPERATION)).isEmpty();
+        holds.take(Role.OPERATION, "member stop", "bob").close();
+    }
+
+    @Test
+    void rolesAreHeldApart() throws IOException {
+        try (var one = holds.take(Role.OPERATION, "a", "ann");
+                var other = holds.take(Role.BACKUP, "b", "ann")) {
+            one.check();
+            other.check();
+        }
+    }
+
+    @Test
+    void aDeadHolderIsFollowedAtOnceUnderAHigherEpoch() throws IOException {
+        leave(4, 1, Optional.of(new ProcessStart("an earlier boot", 7)), Instant.now());
+
+        try (var hold = holds.take(Role.OPERATION, "a", "ann")) {
+            assertThat(hold.epoch()).isEqualTo(5);
+            assertThat(file(4)).doesNotExist();
+        }
+    }
+
+    /// As for want of file handles.
+    @Test
+    void whoFailsWhileTakingARoleDoesNotKeepIt() throws IOException {
+        leave(4, 1, Optional.of(new ProcessStart("an earlier boot", 7)), Instant.now());
+        var obstacle = Files.createDirectories(file(3).resolve("cannot be deleted"));
+        assertThatThrownBy(() -> holds.take(Role.OPERATION, "a", "ann"))
+                .isInstanceOf(IOException.class);
+
+        Files.delete(obstacle);
+
+        holds.take(Role.OPERATION, "b", "bob").close();
+    }
+
+    /// In another container other processes have its pid, or none.
+    @Test
+    void aHolderInAnotherContainerLivesAsLongAsItsHeartBeats() throws IOException {
+        var start = Optional.of(new ProcessStart("this boot", 7));
+        leave(4, Integer.MAX_VALUE, start, "pid:[1]", Instant.now());
+
+        assertThat(holds.holder(Role.OPERATION)).isPresent();
+        assertThatThrownBy(() -> holds.take(Role.OPERATION, "a", "ann"))
+                .hasMessageContaining("member replace by ann");
+    }
+
+    /// As with Ctrl-Z: the process is there, and asks no more.
+    @Test
+    void whoNoLongerAsksKeepsNobodyWaiting() throws IOException {
+        var claim = directory.resolve("operation.claim.json");
+        leave(1, ProcessHandle.current().pid(), startOfThisProcess(), Instant.now());
+        Files.move(file(1), claim);
+        assertThat(holds.claimant(Role.OPERATION)).isPresent();
+
+        Files.setLastModifiedTime(claim, FileTime.from(Instant.now().minusSeconds(60)));
+
+        assertThat(holds.claimant(Role.OPERATION)).isEmpty();
+    }
+
+    /// The time of day at which a process started is another for each JVM once the clock was set.
+    @Test
+    void aHolderLivesOnWhateverTheClockSaysOfItsStart() throws IOException {
+        leave(4, ProcessHandle.current().pid(), startOfThisProcess(), Instant.now());
+
+        assertThat(holds.holder(Role.OPERATION)).isPresent();
+        assertThatThrownBy(() -> holds.take(Role.OPERATION, "a", "ann"))
+                .hasMessageContaining("member replace by ann");
+    }
+
+    @Test
+    void theHoldOfAnOlderProgramCounts() throws IOException {
+        Files.writeString(
+                file(4),
+                """
+                {"what": "daemon run", "pid": %d, "processStartedAt": "2026-01-01T00:00:00Z",
+                 "person": "daemon", "yields": true, "epoch": 4, "since": "2026-01-01T00:00:01Z",
+                 "released": false}
+                """
+                        .formatted(ProcessHandle.current().pid()));
+
+        assertThatThrownBy(() -> holds.take(Role.OPERATION, "a", "ann"))
+                .hasMessageContaining("daemon run by daemon");
+    }
+
+    @Test
+    void aHolderThatHangsIsFollowedAndFindsOut() throws IOException {
+        var first = holds.take(Role.OPERATION, "a", "ann");
+        var hung = first.epoch();
+        Files.delete(file(hung));
+        leave(hung, ProcessHandle.current().pid(), startOfThisProcess(), Instant.EPOCH);
+        first.close();
+        leave(
+                hung + 1,
+                ProcessHandle.current().pid(),
+                startOfThisProcess(),
+                Instant.now().minusSeconds(60));
+
+        try (var second = holds.take(Role.OPERATION, "b", "bob")) {
+            second.check();
+            assertThatThrownBy(first::check)
+                    .isInstanceOfSatisfying(
+                            OperatorException.class,
+                            problem -> assertThat(problem.code()).isEqualTo(ErrorCode.LOCK_LOST));
+        }
+    }
+
+    @Test
+    void aHolderWhoseClockJumpedIsHeardFirst() throws Exception {
+        leave(
+                1,
+                ProcessHandle.current().pid(),
+                startOfThisProcess(),
+                Instant.now().minusSeconds(60));
+        var beating = new CountDownLatch(1);
+        var heart =
+                Thread.ofVirtual()
+                        .start(() -> {
+                            try {
+                                assertThat(beating.await(300, TimeUnit.MILLISECONDS)).isFalse();
+                                Files.setLastModifiedTime(
+                                        file(1), FileTime.from(Instant.now().minusSeconds(59)));
+                            } catch (IOException | InterruptedException e) {
+                                throw new IllegalStateException(e);
+                            }
+                        });
+
+        assertThatThrownBy(() -> holds.take(Role.OPERATION, "a", "bob"))
+                .isInstanceOf(OperatorException.class);
+        heart.join();
+    }
+
+    @Test
+    void theDaemonIsAskedToGiveWayAndACommandGetsIt() throws Exception {
+        var daemon = holds.takeYielding(Role.OPERATION, "healing", "daemon");
+        var giving =
+                Thread.ofVirtual()
+                        .start(() -> {
+                            try {
+                                while (holds.claimant(Role.OPERATION).isEmpty()) {
+                                    Thread.onSpinWait();
+                                }
+                                daemon.close();
+                            } catch (IOException e) {
+                                throw new IllegalStateException(e);
+                            }
+                        });
+
+        try (var hold = holds.claim(Role.OPERATION, "member stop", "ann", Duration.ZERO)) {
+            hold.check();
+            assertThat(holds.claimant(Role.OPERATION)).isEmpty();
+        }
+        giving.join();
+    }
+
+    @Test
+    void aPersonsOperationIsWaitedForOnlyAsLongAsAsked() throws Exception {
+        try (var _ = holds.take(Role.OPERATION, "cluster scale 3", "ann")) {
+            assertThatThrownBy(() ->
+                            holds.claim(
+                                    Role.OPERATION, "member stop", "bob", Duration.ofMillis(300)))
+                    .isInstanceOf(OperatorException.class)
+                    .hasMessageContaining("cluster scale 3 by ann");
+        }
+    }
+}

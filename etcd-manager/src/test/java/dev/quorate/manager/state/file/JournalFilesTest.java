@@ -1,0 +1,147 @@
+package dev.quorate.manager.state.file;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.state.Journal;
+import dev.quorate.manager.state.Journal.Operation;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/// A journal that is looked at all the time, for years.
+class JournalFilesTest {
+    private static final Instant AT = Instant.parse("2026-01-01T12:00:00Z");
+
+    @TempDir private Path directory;
+
+    private Journal journal;
+
+    @BeforeEach
+    void openIt() {
+        journal = new Journal(new JournalFiles(directory));
+    }
+
+    private Journal.Writer begin(String id) throws IOException {
+        return journal.begin(id, new Intent.Repair(), "daemon", "heal", 1, AT);
+    }
+
+    @Test
+    void readsAnOperationThatIsOverOnce() throws IOException {
+        begin("1-heal").close("done", AT);
+        var before = journal.operations();
+        var stamp = journal.stamp();
+
+        Files.writeString(directory.resolve("1-heal.jsonl"), "");
+
+        assertThat(journal.operations()).isEqualTo(before);
+        assertThat(journal.stamp()).isEqualTo(stamp);
+    }
+
+    /// Else what was asked for before the clock was set back would count as asked for last.
+    @Test
+    void keepsOperationsInTheOrderInWhichTheyBegan() throws IOException {
+        var begun = new ArrayList<String>();
+        for (var at : List.of(AT, AT, AT.minus(Duration.ofDays(100)), AT.plusSeconds(1))) {
+            var id = journal.nextId(new Intent.Repair(), at);
+            begun.add(id);
+            begin(id).close("done", at);
+        }
+
+        assertThat(journal.operations()).extracting(Operation::id).isEqualTo(begun);
+    }
+
+    @Test
+    void readsWhatWasWrittenBeforeAnIntentCouldNameAHost() throws IOException {
+        journal.begin("1-converge", new Intent.Reconcile(), "ann", "cluster apply", 1, AT);
+        assertThat(directory.resolve("1-converge.jsonl")).content().doesNotContain("onto");
+
+        assertThat(journal.operations())
+                .extracting(Operation::intent)
+                .containsExactly(new Intent.Reconcile());
+    }
+
+    /// Else the daemon would go on with what is long over, and bring the cluster to a number of
+    /// members that nobody wants any more.
+    @Test
+    void isNotOpenedAgainByWhoWasOvertakenWhileItWrote() throws IOException {
+        var suspended = begin("1-heal");
+        journal.resume(journal.open().orElseThrow(), 2).close("done by another", AT);
+
+        suspended.intent(new PlanStep.StopMember("h1", "c-1"), "decided long ago", AT);
+
+        var other = new Journal(new JournalFiles(directory));
+        assertThat(other.open()).isEmpty();
+        assertThat(other.operations())
+                .extracting(Operation::result)
+                .containsExactly("done by another");
+    }
+
+    /// Else nobody would go on with it if the successor ended as well.
+    @Test
+    void isNotClosedByWhoWasOvertakenWhileItWrote() throws IOException {
+        var suspended = begin("1-heal");
+        var successor = journal.resume(journal.open().orElseThrow(), 2);
+        successor.intent(new PlanStep.StopMember("h1", "c-1"), "it is to go", AT);
+
+        suspended.close("decided long ago", AT);
+
+        assertThat(journal.open()).isPresent();
+        successor.close("done by another", AT);
+        assertThat(journal.operations())
+                .extracting(Operation::result)
+                .containsExactly("done by another");
+    }
+
+    @Test
+    void isClosedAlsoWhereEpochsHaveBegunAnew() throws IOException {
+        journal.begin("1-heal", new Intent.Repair(), "daemon", "heal", 7, AT);
+
+        journal.resume(journal.open().orElseThrow(), 1).close("done", AT);
+
+        assertThat(journal.open()).isEmpty();
+    }
+
+    /// As a full disk leaves it, where the system tells of that in French.
+    @Test
+    void ignoresATornLineWhereverItEnds() throws IOException {
+        var stop = new PlanStep.StopMember("h1", "c-1");
+        begin("1-heal").failed(stop, "aucun espace disponible sur le périphérique", AT);
+        var file = directory.resolve("1-heal.jsonl");
+        var whole = Files.readAllBytes(file);
+        var first = new String(whole, StandardCharsets.ISO_8859_1).indexOf('\n') + 1;
+
+        for (var length = first; length < whole.length; length++) {
+            Files.write(file, Arrays.copyOf(whole, length));
+            assertThat(journal.operations())
+                    .as("%d bytes", length)
+                    .singleElement()
+                    .satisfies(operation -> assertThat(operation.entries()).hasSize(1));
+        }
+    }
+
+    @Test
+    void seesWhatAnotherProcessAddsToOneThatIsOpen() throws IOException {
+        var writer = begin("1-heal");
+        begin("2-heal").close("done", AT);
+        assertThat(journal.operations()).extracting(Operation::closed).containsExactly(false, true);
+        var stamp = journal.stamp();
+
+        writer.close("done", AT);
+
+        assertThat(journal.stamp()).isNotEqualTo(stamp);
+        assertThat(journal.operations()).extracting(Operation::closed).containsExactly(true, true);
+    }
+}

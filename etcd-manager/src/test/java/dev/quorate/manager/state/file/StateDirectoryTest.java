@@ -1,0 +1,163 @@
+package dev.quorate.manager.state.file;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.quorate.OperatorException;
+import dev.quorate.manager.state.LockManager.Role;
+
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.UserPrincipal;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+
+class StateDirectoryTest {
+    @TempDir private Path directory;
+
+    @Test
+    void readsAsEmptyAndCreatesNothingWhenItDoesNotExist() throws IOException {
+        var root = directory.resolve("state/quorate");
+
+        var home = StateDirectory.open(root);
+
+        assertThat(home.clusters()).isEmpty();
+        assertThat(home.cluster("dev")).isEmpty();
+        assertThat(home.store()).isEqualTo(root.resolve("store"));
+        assertThat(directory.resolve("state")).doesNotExist();
+    }
+
+    @Test
+    void isMadeByTheFirstWriteAndKeepsItsIdentity() throws IOException {
+        var root = directory.resolve("state/quorate");
+        var home = StateDirectory.open(root);
+
+        try (var _ = home.lock()) {
+            assertThat(root.resolve("home.json")).exists();
+        }
+
+        assertThat(home.managerUid())
+                .isEqualTo(StateDirectory.open(root).managerUid())
+                .isEqualTo(StateDirectory.open(root).managerUid());
+    }
+
+    @Test
+    void twoThatWereOpenedBeforeItWasMadeAreTheSameManager() throws IOException {
+        var one = StateDirectory.open(directory.resolve("home"));
+        var other = StateDirectory.open(directory.resolve("home"));
+
+        assertThat(one.managerUid()).isEqualTo(other.managerUid());
+    }
+
+    /// Keeps nobody off the cluster, but writes to its history.
+    private static void bringKeysBack(FileClusterState cluster) throws IOException {
+        cluster.journal().beginUnplanned("keys", "ann", "restore keys", 0, Instant.EPOCH);
+    }
+
+    @Test
+    void isReadButNotWrittenToWhenANewerProgramHas() throws IOException {
+        var cluster = StateDirectory.open(directory).newCluster("dev");
+        cluster.locks().take(Role.OPERATION, "cluster create dev", "ann").close();
+        Files.writeString(directory.resolve("home.json"), "{\"format\": 2, \"managerUid\": \"x\"}");
+
+        var home = StateDirectory.open(directory);
+
+        assertThat(home.managerUid()).isEqualTo("x");
+        assertThat(cluster.writable()).isFalse();
+        assertThat(cluster.locks().holder(Role.OPERATION)).isEmpty();
+        for (ThrowingCallable write :
+                List.<ThrowingCallable>of(
+                        home::lock,
+                        home::choosingPorts,
+                        () -> cluster.locks().take(Role.OPERATION, "cluster apply", "ann"),
+                        () -> bringKeysBack(cluster))) {
+            assertThatExceptionOfType(OperatorException.class)
+                    .isThrownBy(write)
+                    .withMessageContaining("format 2, this one writes 1");
+        }
+    }
+
+    @Test
+    void isNotEmptyForWhoMayNotEnterIt() throws IOException {
+        var home = Files.createDirectory(directory.resolve("home"));
+        Files.setPosixFilePermissions(home, Set.of());
+        assumeTrue(!Files.isReadable(home), "this user may read everything");
+
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(() -> StateDirectory.open(home))
+                .withMessageContaining("belongs to " + Files.getOwner(home).getName());
+    }
+
+    private UserPrincipal another() throws IOException {
+        assumeTrue(
+                "root".equals(System.getProperty("user.name")), "only root may give a file away");
+        return directory.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("1");
+    }
+
+    /// Whoever only looks needs room for it, too.
+    @Test
+    void whatRootMakesInItIsItsOwners() throws IOException {
+        var home = StateDirectory.open(directory.resolve("home"));
+        var cluster = home.newCluster("dev");
+        var another = another();
+        Files.setOwner(home.root(), another);
+        Files.setOwner(cluster.directory(), another);
+
+        assertThat(Files.getOwner(home.scratch())).isEqualTo(another);
+        assertThat(Files.getOwner(cluster.scratch())).isEqualTo(another);
+    }
+
+    @Test
+    void isReadButNotWrittenToByAnother() throws IOException {
+        var home = StateDirectory.open(directory.resolve("home"));
+        var cluster = home.newCluster("dev");
+        cluster.locks().take(Role.OPERATION, "cluster create dev", "ann").close();
+        var another = another();
+        assertThat(cluster.writable()).isTrue();
+        Files.setOwner(home.root().resolve("home.json"), another);
+
+        assertThat(cluster.writable()).isFalse();
+        assertThat(cluster.locks().holder(Role.OPERATION)).isEmpty();
+        for (ThrowingCallable write :
+                List.<ThrowingCallable>of(
+                        home::lock,
+                        home::choosingPorts,
+                        () -> home.watch().takeYielding(Role.LEADER, "daemon run", "daemon"),
+                        () ->
+                                cluster.locks()
+                                        .claim(
+                                                Role.OPERATION,
+                                                "cluster apply",
+                                                "ann",
+                                                Duration.ofDays(1)),
+                        () -> bringKeysBack(cluster))) {
+            assertThatExceptionOfType(OperatorException.class)
+                    .isThrownBy(write)
+                    .withMessageContaining("could not read what root writes there")
+                    .satisfies(refused ->
+                            assertThat(refused.remedy())
+                                    .startsWith("sudo -u ")
+                                    .contains("QUORATE_HOME=" + home.root()));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", ".", "..", "../retired/dev", "a/b", "/etc", "nul\0"})
+    void looksForNothingOutsideItsClusters(String name) throws IOException {
+        Files.writeString(directory.resolve("record.json"), "{}");
+        Files.createDirectories(directory.resolve("retired/dev"));
+        Files.writeString(directory.resolve("retired/dev/record.json"), "{}");
+
+        assertThat(StateDirectory.open(directory).cluster(name)).isEmpty();
+    }
+}

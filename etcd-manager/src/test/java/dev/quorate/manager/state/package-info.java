@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.manager.state;
-
-import org.jspecify.annotations.NullMarked;

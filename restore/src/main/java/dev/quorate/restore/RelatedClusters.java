@@ -1,0 +1,103 @@
+package dev.quorate.restore;
+
+import dev.quorate.OperatorException;
+import dev.quorate.backup.format.LineageOrigin;
+import dev.quorate.backup.status.ArchiveWatermark;
+import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.restore.rebuild.RevisionBump;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import tools.jackson.core.JacksonException;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/// A cluster with all that this manager restored from it, or it from, living or destroyed. The same
+/// clients may have followed any of them, one after the other.
+public record RelatedClusters(List<FileClusterState> clusters) {
+    private static final Logger LOG = LoggerFactory.getLogger(RelatedClusters.class);
+
+    public RelatedClusters {
+        clusters = List.copyOf(clusters);
+    }
+
+    /// A cluster that was restored from another.
+    private record Link(String name, String from) {}
+
+    /// @param cluster its name; this home need not know it
+    public static RelatedClusters of(StateDirectory home, String cluster) throws IOException {
+        var known = new ArrayList<FileClusterState>();
+        for (var name : home.clusters()) {
+            home.cluster(name).ifPresent(known::add);
+            known.addAll(home.retired(name));
+        }
+        var links = new ArrayList<Link>();
+        for (var each : known) {
+            origin(each).ifPresent(origin -> links.add(new Link(each.name(), origin.cluster())));
+        }
+        var names = related(cluster, links);
+        return new RelatedClusters(
+                known.stream().filter(each -> names.contains(each.name())).toList());
+    }
+
+    /// One record that cannot be read must not keep all others from being restored.
+    private static Optional<LineageOrigin> origin(FileClusterState cluster) {
+        try {
+            return LineageOrigin.parse(cluster.record().origin());
+        } catch (OperatorException | IOException unreadable) {
+            LOG.atWarn()
+                    .addKeyValue("cluster", cluster.name())
+                    .log("where it came from is not known: {}", unreadable.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    private static Set<String> related(String cluster, List<Link> links) {
+        var names = new HashSet<>(Set.of(cluster));
+        boolean grown = true;
+        while (grown) {
+            grown = false;
+            for (var link : links) {
+                if (names.contains(link.name()) || names.contains(link.from())) {
+                    grown |= names.addAll(List.of(link.name(), link.from()));
+                }
+            }
+        }
+        return names;
+    }
+
+    /// The highest revision that any of them is known to have had, without asking it or a store; 0
+    /// for none. Where a record cannot be read, it may have begun as far ahead as the next one
+    /// would.
+    public long highestRevision() throws IOException {
+        long highest = 0;
+        long ahead = 0;
+        for (var cluster : clusters) {
+            var served = Optional.<Long>empty();
+            try {
+                served = RestoreCheckpoint.read(cluster).map(RestoreCheckpoint::served);
+            } catch (JacksonException damaged) {
+                ahead += RevisionBump.REVISIONS;
+                LOG.atWarn()
+                        .addKeyValue("cluster", cluster.name())
+                        .log("what its restore decided cannot be read: {}", damaged.getMessage());
+            }
+            for (var known :
+                    List.of(
+                            served,
+                            LatestBackup.read(cluster).map(LatestBackup::revision),
+                            ArchiveWatermark.read(cluster).map(ArchiveWatermark::revision))) {
+                highest = Math.max(highest, known.orElse(0L));
+            }
+        }
+        return highest + ahead;
+    }
+}

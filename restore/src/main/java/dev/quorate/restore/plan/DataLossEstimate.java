@@ -1,0 +1,63 @@
+package dev.quorate.restore.plan;
+
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.LogCatalog.Entry;
+import dev.quorate.restore.plan.RestorableCatalog.Written;
+import dev.quorate.restore.plan.RestorePoint.Lost;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/// What lies behind a revision and does not come back with it.
+record DataLossEstimate(RestorableCatalog holdings, LogSearch log, Optional<LiveRevision> live) {
+    Lost after(RestoreChain route) throws IOException {
+        var lineage = route.lineage();
+        var following = holdings.following(lineage, route.revision());
+        long archived = following.isEmpty() ? route.revision() : following.getLast().last();
+        // One that nobody would take tells all the same how far the cluster had come.
+        long kept =
+                holdings.backups().backups().stream()
+                        .filter(backup ->
+                                backup.lineage().equals(lineage)
+                                        && holdings.signedByTrusted(backup))
+                        .mapToLong(backup -> backup.manifest().revision())
+                        .max()
+                        .orElse(0);
+        // Only the lineage that was written last is the one that the cluster is in now.
+        var asked = live.filter(_ -> holdings.isCurrent(lineage));
+        long last =
+                Math.max(
+                        Math.max(archived, kept),
+                        Math.max(route.revision(), asked.map(LiveRevision::revision).orElse(0L)));
+        // Without a quorum, members that are silent may have had more.
+        var known = asked.filter(LiveRevision::certain).isPresent();
+        return new Lost(
+                last,
+                last > archived ? Optional.empty() : events(following, route.revision()),
+                known,
+                later(route));
+    }
+
+    /// Lineages that went on when this one had ended.
+    private List<LineageId> later(RestoreChain route) {
+        return holdings.written().stream()
+                .takeWhile(written ->
+                        !written.lineage().equals(route.lineage())
+                                && written.until().isAfter(route.base().manifest().takenAt()))
+                .map(Written::lineage)
+                .toList();
+    }
+
+    private Optional<Long> events(List<Entry> following, long after) throws IOException {
+        long events = 0;
+        for (var segment : following) {
+            var counted = log.events(segment, after);
+            if (counted.isEmpty()) {
+                return counted;
+            }
+            events += counted.get();
+        }
+        return Optional.of(events);
+    }
+}

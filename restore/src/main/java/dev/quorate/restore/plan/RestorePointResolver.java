@@ -1,0 +1,367 @@
+package dev.quorate.restore.plan;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.backup.log.LogCatalog.Unusable;
+import dev.quorate.backup.log.RecoveryWindow.Range;
+import dev.quorate.restore.plan.DeleteSearch.Deletion;
+import dev.quorate.restore.plan.DeleteSearch.Untold;
+import dev.quorate.restore.plan.Resolution.Chosen;
+import dev.quorate.restore.plan.Resolution.Unreachable;
+import dev.quorate.restore.plan.TimeSearch.Found;
+import dev.quorate.restore.plan.TimeSearch.Outside;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
+
+/// Finds the revision that a target means, and the way to it. What is damaged is refused; what is
+/// signed by another, or not at all, is named and never chosen.
+///
+/// @param holdings read from the store just now
+/// @param live what the cluster itself says; empty when it was not asked, or does not answer
+public record RestorePointResolver(
+        RestorableCatalog holdings,
+        LogSearch log,
+        SnapshotHistorySearch bases,
+        Optional<LiveRevision> live) {
+    /// A revision that was found, before it is known whether a way leads there.
+    ///
+    /// @param explanation what the target turned out to mean
+    private record Resolved(
+            LineageId lineage,
+            long revision,
+            Optional<RevisionTime> moment,
+            List<String> explanation) {}
+
+    /// @throws OperatorException [Failure#TARGET_UNREACHABLE] when nothing is kept at all,
+    ///   [Failure#WRONG_KEY] when it is signed by somebody else, [Failure#MISMATCH] when it is
+    ///   damaged
+    public Resolution choose(RestoreTarget target) throws IOException, InterruptedException {
+        if (target instanceof RestoreTarget.Snapshot(var id)) {
+            var backup = new BackupFilter(holdings).named(id);
+            return chosen(
+                    target,
+                    new RestoreChain(backup, backup.manifest().revision(), List.of()),
+                    Optional.empty(),
+                    List.of());
+        }
+        new BackupFilter(holdings).requireAny();
+        return switch (target) {
+            case RestoreTarget.Snapshot _ -> throw new IllegalStateException("chosen above");
+            case RestoreTarget.Latest _ -> latest(target);
+            case RestoreTarget.Revision revision -> revision(revision);
+            case RestoreTarget.Time time -> time(time);
+            case RestoreTarget.BeforeDelete deleted -> beforeDelete(deleted);
+        };
+    }
+
+    /// What an earlier run of a restore has decided, found again.
+    ///
+    /// @param baseId of the snapshot that it took
+    public RestorePoint again(RestoreTarget target, String baseId, long revision)
+            throws IOException, InterruptedException {
+        var base = new BackupFilter(holdings).named(baseId);
+        var route =
+                revision < base.manifest().revision()
+                        ? Optional.of(new RestoreChain(base, revision, List.of()))
+                        : holdings.from(base, revision);
+        return chosen(
+                        target,
+                        route.orElseThrow(() -> gone(baseId, revision)),
+                        Optional.empty(),
+                        List.of())
+                .orThrow();
+    }
+
+    /// The moment that an earlier run of a restore took a target for, by the way that is best now.
+    public RestorePoint again(RestoreTarget target, LineageId lineage, long revision)
+            throws IOException {
+        new BackupFilter(holdings).requireAny();
+        return take(
+                        target,
+                        new Resolved(
+                                lineage,
+                                revision,
+                                Optional.empty(),
+                                List.of(
+                                        "Revision %,d is what the interrupted run before took it for."
+                                                .formatted(revision))))
+                .orThrow();
+    }
+
+    /// The same moment by another way.
+    public RestorePoint by(RestorePoint choice, RestoreChain route) {
+        return new RestorePoint(
+                choice.target(),
+                route,
+                choice.moment(),
+                choice.lost(),
+                choice.explanation(),
+                ChainWarnings.of(holdings, route));
+    }
+
+    private OperatorException gone(String baseId, long revision) {
+        return new OperatorException(
+                Failure.TARGET_UNREACHABLE,
+                ErrorCode.SEGMENTS_MISSING,
+                "the archive does not lead from backup %s to revision %d any more"
+                        .formatted(baseId, revision),
+                "Nothing was changed.",
+                "see what is kept: quorate backup window -c " + holdings.backups().cluster());
+    }
+
+    /// Whoever can delete in the store must not decide what passes for the newest moment.
+    private Resolution latest(RestoreTarget target) throws IOException {
+        var newest = holdings.newestRange().orElseThrow();
+        var later = new UnreachableRevisions(holdings, newest).what();
+        if (later.isEmpty()) {
+            return take(
+                    target,
+                    new Resolved(newest.lineage(), newest.last(), Optional.empty(), List.of()));
+        }
+        return new Unreachable(
+                Failure.MISMATCH,
+                ErrorCode.LATEST_NOT_RESTORABLE,
+                "the newest moment cannot be brought back: %s, and what is in the store leads to revision %,d at most; %s"
+                        .formatted(
+                                later.get(),
+                                newest.last(),
+                                inTheWay(newest, Long.MAX_VALUE)
+                                        .map(object -> object.key() + " " + object.reason())
+                                        .orElse(
+                                                "objects were deleted, the store was set back, or a"
+                                                        + " snapshot is still being taken")),
+                holdings,
+                Optional.of(
+                        new NearestPoint(
+                                newest.lineage(), newest.last(), Optional.of(newest.until()))),
+                Optional.empty());
+    }
+
+    private Resolution revision(RestoreTarget.Revision target) throws IOException {
+        var revision = target.revision();
+        var ranges = holdings.window();
+        var lineages =
+                holdings.lineages().stream()
+                        .filter(lineage -> ranges.find(lineage, revision).isPresent())
+                        .filter(lineage -> fits(target.lineage(), lineage))
+                        .toList();
+        if (lineages.isEmpty()) {
+            return unreachable(
+                    target.lineage(),
+                    revision,
+                    "revision %,d%s"
+                            .formatted(
+                                    revision,
+                                    target.lineage().map(of -> " of lineage " + of).orElse("")));
+        }
+        var explanation = new ArrayList<String>();
+        if (lineages.size() > 1) {
+            explanation.add(
+                    "Revision %,d is in %d lineages; taken is %s, which was written last."
+                            .formatted(revision, lineages.size(), lineages.getFirst()));
+        } else if (!lineages.getFirst().equals(holdings.lineages().getFirst())) {
+            explanation.add(
+                    "Revision %,d is of lineage %s, which was not written last."
+                            .formatted(revision, lineages.getFirst()));
+        }
+        return take(
+                target, new Resolved(lineages.getFirst(), revision, Optional.empty(), explanation));
+    }
+
+    private Resolution time(RestoreTarget.Time target) throws IOException {
+        return switch (new TimeSearch(holdings, log, live).at(target.at())) {
+            case Found found ->
+                    take(
+                            target,
+                            new Resolved(
+                                    found.lineage(),
+                                    found.revision(),
+                                    found.last(),
+                                    TimeExplanation.of(target.at(), found)));
+            case Outside(var before, var after) ->
+                    new Unreachable(
+                            Failure.TARGET_UNREACHABLE,
+                            outside(before, after),
+                            "nothing that is kept tells what the cluster was at %s"
+                                    .formatted(target.at()),
+                            holdings,
+                            before,
+                            after);
+        };
+    }
+
+    private Resolution beforeDelete(RestoreTarget.BeforeDelete target)
+            throws IOException, InterruptedException {
+        var limit = target.before().map(RestoreTarget.Time::at);
+        var found = new DeleteSearch(holdings, log, bases).find(target.key(), limit);
+        var until = limit.map(time -> " before " + time).orElse("");
+        if (found.isEmpty()) {
+            return new Unreachable(
+                    Failure.TARGET_UNREACHABLE,
+                    ErrorCode.NO_SUCH_DELETE,
+                    "no deletion of key '%s'%s is kept".formatted(KeyText.of(target.key()), until),
+                    holdings,
+                    Optional.empty(),
+                    Optional.empty());
+        }
+        return switch (found.get()) {
+            case Untold(var why, var before, var after) ->
+                    new Unreachable(
+                            Failure.TARGET_UNREACHABLE,
+                            outside(before, after),
+                            "nothing that is kept tells when key '%s' was deleted last%s: %s"
+                                    .formatted(KeyText.of(target.key()), until, why),
+                            holdings,
+                            before,
+                            after);
+            case Deletion deletion ->
+                    take(
+                            target,
+                            new Resolved(
+                                    deletion.lineage(),
+                                    deletion.revision() - 1,
+                                    Optional.empty(),
+                                    explanation(target, deletion)));
+        };
+    }
+
+    private List<String> explanation(RestoreTarget.BeforeDelete target, Deletion deletion) {
+        var explanation = new ArrayList<String>();
+        explanation.add(
+                "Key '%s' was deleted at revision %,d%s; taken is the revision before."
+                        .formatted(
+                                KeyText.of(target.key()),
+                                deletion.revision(),
+                                deletion.moment()
+                                        .map(TimeExplanation::between)
+                                        .map(when -> ", made " + when)
+                                        .orElse("")));
+        var newest = holdings.newestRange().orElseThrow();
+        live.filter(now -> now.revision() > newest.last())
+                .filter(_ ->
+                        target.before().filter(time -> newest.until().isAfter(time.at())).isEmpty())
+                .ifPresent(now ->
+                        explanation.add(
+                                "Whether it was deleted again in revisions %,d to %,d is not known: they are not kept yet."
+                                        .formatted(newest.last() + 1, now.revision())));
+        return explanation;
+    }
+
+    private static ErrorCode outside(Optional<NearestPoint> before, Optional<NearestPoint> after) {
+        return before.isPresent() && after.isPresent()
+                ? ErrorCode.TARGET_IN_GAP
+                : ErrorCode.TARGET_OUTSIDE_WINDOW;
+    }
+
+    private Resolution take(RestoreTarget target, Resolved resolved) throws IOException {
+        var route = holdings.route(resolved.lineage(), resolved.revision());
+        return route.isPresent()
+                ? chosen(target, route.get(), resolved.moment(), resolved.explanation())
+                : unreachable(
+                        Optional.of(resolved.lineage()),
+                        resolved.revision(),
+                        resolved.explanation().isEmpty()
+                                ? "revision %,d".formatted(resolved.revision())
+                                : resolved.explanation().getFirst()
+                                        + " Revision %,d".formatted(resolved.revision()));
+    }
+
+    private Resolution chosen(
+            RestoreTarget target,
+            RestoreChain route,
+            Optional<RevisionTime> known,
+            List<String> explanation)
+            throws IOException {
+        var moment =
+                known.isPresent() || route.segments().isEmpty()
+                        ? known
+                        : log.moment(route.lineage(), route.revision());
+        return new Chosen(
+                new RestorePoint(
+                        target,
+                        route,
+                        moment,
+                        new DataLossEstimate(holdings, log, live).after(route),
+                        explanation,
+                        ChainWarnings.of(holdings, route)));
+    }
+
+    /// @param wanted the lineage that counts; empty when any will do
+    private Unreachable unreachable(Optional<LineageId> wanted, long revision, String what) {
+        var ranges =
+                holdings.window().ranges().stream()
+                        .filter(range -> fits(wanted, range.lineage()))
+                        .toList();
+        var before =
+                nearest(ranges, range -> range.last() < revision ? range.last() : Long.MIN_VALUE);
+        var after =
+                nearest(
+                        ranges,
+                        range -> range.first() > revision ? -range.first() : Long.MIN_VALUE);
+        var inGap = before.isPresent() && after.isPresent();
+        var inTheWay = before.flatMap(range -> inTheWay(range, revision));
+        return new Unreachable(
+                inTheWay.isPresent() ? Failure.MISMATCH : Failure.TARGET_UNREACHABLE,
+                inGap ? ErrorCode.TARGET_IN_GAP : ErrorCode.TARGET_OUTSIDE_WINDOW,
+                what
+                        + (inGap
+                                ? " is in a gap of what is kept" + reason(wanted, revision)
+                                : " is outside of what is kept")
+                        + inTheWay.map(object -> "; %s %s".formatted(object.key(), object.reason()))
+                                .orElse(""),
+                holdings,
+                before.map(range ->
+                        new NearestPoint(
+                                range.lineage(), range.last(), Optional.of(range.until()))),
+                after.map(range ->
+                        new NearestPoint(range.lineage(), range.first(), Optional.empty())));
+    }
+
+    /// What lies where the changes between what can be brought back and a revision should be.
+    private Optional<Unusable> inTheWay(Range before, long revision) {
+        return holdings.log().alarming().stream()
+                .filter(object ->
+                        object.revisions()
+                                .filter(of ->
+                                        of.lineage().equals(before.lineage())
+                                                && of.last() > before.last()
+                                                && of.first() <= revision)
+                                .isPresent())
+                .findFirst();
+    }
+
+    private static boolean fits(Optional<LineageId> wanted, LineageId lineage) {
+        return wanted.isEmpty() || wanted.get().equals(lineage);
+    }
+
+    private String reason(Optional<LineageId> wanted, long revision) {
+        return holdings.window().holes().stream()
+                .filter(hole -> fits(wanted, hole.lineage()))
+                .filter(hole -> hole.first() <= revision && revision <= hole.last())
+                .findFirst()
+                .map(hole ->
+                        ", revisions %,d to %,d%s"
+                                .formatted(
+                                        hole.first(),
+                                        hole.last(),
+                                        hole.reasons().isEmpty()
+                                                ? ""
+                                                : ": " + String.join("; ", hole.reasons())))
+                .orElse("");
+    }
+
+    /// @param closeness the higher, the nearer; the least for one that does not count
+    private static Optional<Range> nearest(List<Range> ranges, ToLongFunction<Range> closeness) {
+        return ranges.stream()
+                .filter(range -> closeness.applyAsLong(range) != Long.MIN_VALUE)
+                .max(Comparator.comparingLong(closeness));
+    }
+}

@@ -1,0 +1,175 @@
+package dev.quorate.restore.plan;
+
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.LogCatalog.Entry;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/// Finds the revision that a cluster was at, at a time. What counts is when changes had been
+/// received: all that is before the answer was certainly made by then. A time between two points of
+/// which nobody recorded what happened between them has no answer.
+///
+/// @param live of the lineage that was written last
+record TimeSearch(RestorableCatalog holdings, LogSearch log, Optional<LiveRevision> live) {
+    sealed interface Answer {}
+
+    /// @param last when the revision was made, where the log tells
+    /// @param next the first revision that had not been received
+    /// @param possible how many revisions above may have been made by then all the same
+    record Found(
+            LineageId lineage,
+            long revision,
+            Optional<RevisionTime> last,
+            Optional<RevisionTime> next,
+            long possible)
+            implements Answer {}
+
+    record Outside(Optional<NearestPoint> before, Optional<NearestPoint> after) implements Answer {}
+
+    Answer at(Instant time) throws IOException {
+        var before = Optional.<NearestPoint>empty();
+        var after = Optional.<NearestPoint>empty();
+        for (var lineage : holdings.lineages()) {
+            var answer = at(lineage, time, live.filter(_ -> holdings.isCurrent(lineage)));
+            if (!(answer instanceof Outside(var earlier, var later))) {
+                return answer;
+            }
+            after = after.or(() -> later);
+            before = earlier;
+            if (before.isPresent()) {
+                break;
+            }
+        }
+        return new Outside(before, after);
+    }
+
+    private Answer at(LineageId lineage, Instant time, Optional<LiveRevision> asked)
+            throws IOException {
+        long there = reached(lineage, time);
+        for (var entry : holdings.segments(lineage)) {
+            if (entry.segment().notAfter().isAfter(time)) {
+                var cut = log.cut(entry, time, there);
+                if (cut.next().isPresent()) {
+                    return within(entry, cut, time, there);
+                }
+            }
+        }
+        return behindAll(lineage, time, asked);
+    }
+
+    /// The highest revision that the cluster was certainly at by a time, 0 for none. An archiver
+    /// that was away receives hours of changes at once, and a snapshot that was begun meanwhile
+    /// tells how far the cluster had come; what is above in it was written while it was taken. What
+    /// follows changes that were certainly made later was so, too: its clock ran behind.
+    private long reached(LineageId lineage, Instant time) {
+        long later =
+                holdings.segments(lineage).stream()
+                        .filter(entry -> entry.segment().notBefore().isAfter(time))
+                        .mapToLong(Entry::first)
+                        .min()
+                        .orElse(Long.MAX_VALUE);
+        return LongStream.concat(
+                        holdings.segments(lineage).stream()
+                                .filter(entry -> !entry.segment().notAfter().isAfter(time))
+                                .mapToLong(Entry::last),
+                        holdings.usable(lineage).stream()
+                                .map(Backup::manifest)
+                                .filter(base -> !base.takenAt().isAfter(time))
+                                .mapToLong(base -> base.source().barrierRevision()))
+                .filter(revision -> revision < later)
+                .max()
+                .orElse(0);
+    }
+
+    /// @param there a revision that the cluster was at by then
+    private Answer within(Entry segment, LogSearch.Cut cut, Instant time, long there) {
+        if (cut.last().isPresent()) {
+            var last = cut.last().get();
+            return new Found(
+                    segment.lineage(), last.revision(), cut.last(), cut.next(), cut.possible());
+        }
+        long start = segment.first() - 1;
+        var point =
+                points(segment.lineage())
+                        .filter(known -> known.revision() == start && !known.at().isAfter(time))
+                        .findFirst();
+        return point.isPresent() || there == start
+                ? new Found(
+                        segment.lineage(),
+                        start,
+                        point.flatMap(Point::moment),
+                        cut.next(),
+                        cut.possible())
+                : outside(segment.lineage(), time);
+    }
+
+    private Answer behindAll(LineageId lineage, Instant time, Optional<LiveRevision> asked) {
+        var last =
+                points(lineage)
+                        .filter(point -> !point.at().isAfter(time))
+                        .max(Comparator.comparingLong(Point::revision));
+        if (last.isEmpty()) {
+            return outside(lineage, time);
+        }
+        long revision = last.get().revision();
+        boolean unchanged =
+                points(lineage)
+                                .filter(point -> point.at().isAfter(time))
+                                .anyMatch(point -> point.revision() == revision)
+                        || asked.filter(LiveRevision::certain)
+                                .filter(now -> now.revision() == revision)
+                                .filter(now -> !time.isAfter(now.at()))
+                                .isPresent();
+        return unchanged
+                ? new Found(lineage, revision, last.get().moment(), Optional.empty(), 0)
+                : outside(lineage, time);
+    }
+
+    private Outside outside(LineageId lineage, Instant time) {
+        var points = points(lineage).toList();
+        return new Outside(
+                points.stream()
+                        .filter(point -> !point.at().isAfter(time))
+                        .max(Comparator.comparingLong(Point::revision))
+                        .map(point -> point.nearest(lineage)),
+                points.stream()
+                        .filter(point -> point.at().isAfter(time))
+                        .min(Comparator.comparingLong(Point::revision))
+                        .map(point -> point.nearest(lineage)));
+    }
+
+    /// Where it is known what the cluster was at: the ends of segments, and snapshots.
+    private Stream<Point> points(LineageId lineage) {
+        List<Backup> bases = holdings.usable(lineage);
+        return Stream.concat(
+                holdings.segments(lineage).stream()
+                        .map(entry ->
+                                new Point(
+                                        entry.last(),
+                                        entry.segment().notAfter(),
+                                        Optional.of(
+                                                new RevisionTime(
+                                                        entry.last(),
+                                                        entry.segment().notBefore(),
+                                                        entry.segment().notAfter())))),
+                bases.stream()
+                        .map(base ->
+                                new Point(
+                                        base.manifest().revision(),
+                                        base.manifest().takenAt(),
+                                        Optional.empty())));
+    }
+
+    private record Point(long revision, Instant at, Optional<RevisionTime> moment) {
+        NearestPoint nearest(LineageId lineage) {
+            return new NearestPoint(lineage, revision, Optional.of(at));
+        }
+    }
+}

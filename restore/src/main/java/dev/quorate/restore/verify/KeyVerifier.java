@@ -1,0 +1,156 @@
+package dev.quorate.restore.verify;
+
+import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.etcd.grpc.KeyValueClient.Held;
+import dev.quorate.restore.keys.BackupKey;
+import dev.quorate.restore.keys.BackupKeys;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/// Reads every key back from a restored cluster and compares it with what is kept: key, value,
+/// revisions, version and lease.
+///
+/// The two come in different orders, so what is compared first is a sum of a hash of each; only
+/// when that differs are keys looked at one by one, to name some.
+public final class KeyVerifier {
+    private static final int NAMED_MAX = 5;
+    private static final int HASH_LONGS = 4;
+
+    private final BackupKeys kept;
+    private final Served served;
+    private final long revision;
+
+    /// The restored cluster, as [KeyValueClient] has it.
+    interface Served {
+        Optional<Held> find(byte[] key) throws EtcdException, InterruptedException;
+
+        void forEach(long revision, Consumer<Held> consumer)
+                throws EtcdException, InterruptedException;
+    }
+
+    /// @param revision at which the cluster serves what was restored
+    KeyVerifier(BackupKeys kept, Served served, long revision) {
+        this.kept = kept;
+        this.served = served;
+        this.revision = revision;
+    }
+
+    public KeyVerifier(BackupKeys kept, KeyValueClient served, long revision) {
+        this(
+                kept,
+                new Served() {
+                    @Override
+                    public Optional<Held> find(byte[] key)
+                            throws EtcdException, InterruptedException {
+                        return served.find(key);
+                    }
+
+                    @Override
+                    public void forEach(long at, Consumer<Held> consumer)
+                            throws EtcdException, InterruptedException {
+                        served.forEach(at, consumer);
+                    }
+                },
+                revision);
+    }
+
+    /// @param keys that were read back
+    /// @param problem how many there are, when anything differs; empty when nothing does
+    /// @param differing the names of some that differ
+    public record Comparison(long keys, Optional<String> problem, String differing) {}
+
+    public Comparison compare() throws IOException, InterruptedException, EtcdException {
+        var wanted = new Sum();
+        kept.forEach(wanted::add);
+        var found = new Sum();
+        served.forEach(revision, held -> found.add(of(held)));
+        return found.sameAs(wanted)
+                ? new Comparison(found.keys, Optional.empty(), "")
+                : new Comparison(
+                        found.keys,
+                        Optional.of(
+                                "%d keys are served and %d are kept, and they differ"
+                                        .formatted(found.keys, wanted.keys)),
+                        differing());
+    }
+
+    private static BackupKey of(Held held) {
+        return new BackupKey(
+                held.key(),
+                held.value(),
+                held.createRevision(),
+                held.modRevision(),
+                held.version(),
+                held.lease());
+    }
+
+    private String differing() throws IOException, InterruptedException {
+        var names = new ArrayList<String>();
+        kept.forEach(key -> {
+            if (names.size() < NAMED_MAX && !served(key)) {
+                names.add(KeyText.of(key.key()));
+            }
+        });
+        return names.isEmpty() ? "there are keys that nobody kept" : String.join(", ", names);
+    }
+
+    private boolean served(BackupKey key) throws InterruptedException {
+        try {
+            return served.find(key.key())
+                    .filter(held -> Arrays.equals(held.value(), key.value()))
+                    .filter(held -> held.modRevision() == key.modRevision())
+                    .filter(held -> held.createRevision() == key.createRevision())
+                    .filter(held -> held.version() == key.version())
+                    .filter(held -> held.lease() == key.lease())
+                    .isPresent();
+        } catch (EtcdException unanswered) {
+            return false;
+        }
+    }
+
+    /// Adds up without regard to order. Each part is added for itself, so that a key more and
+    /// another less do not cancel out.
+    private static final class Sum {
+        private final long[] parts = new long[HASH_LONGS];
+        private final MessageDigest sha256;
+        private long keys;
+
+        Sum() {
+            try {
+                sha256 = MessageDigest.getInstance("SHA-256");
+            } catch (NoSuchAlgorithmException impossible) {
+                throw new IllegalStateException(impossible);
+            }
+        }
+
+        void add(BackupKey key) {
+            keys++;
+            sha256.update(
+                    ByteBuffer.allocate(5 * Long.BYTES)
+                            .putLong(key.key().length)
+                            .putLong(key.createRevision())
+                            .putLong(key.modRevision())
+                            .putLong(key.version())
+                            .putLong(key.lease())
+                            .array());
+            sha256.update(key.key());
+            var hash = ByteBuffer.wrap(sha256.digest(key.value())).asLongBuffer();
+            for (int i = 0; i < HASH_LONGS; i++) {
+                parts[i] += hash.get(i);
+            }
+        }
+
+        boolean sameAs(Sum other) {
+            return keys == other.keys && Arrays.equals(parts, other.parts);
+        }
+    }
+}

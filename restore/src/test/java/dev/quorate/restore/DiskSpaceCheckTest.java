@@ -1,0 +1,29 @@
+package dev.quorate.restore;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import dev.quorate.OperatorException;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+class DiskSpaceCheckTest {
+    @TempDir private Path root;
+
+    @Test
+    void allThatOneDiskGetsHasToFitOnIt() throws Exception {
+        var third = Files.getFileStore(root).getUsableSpace() / 3;
+        var one = root.resolve("data/dev");
+
+        assertThatCode(new DiskSpaceCheck(third, root, List.of())::requireRoom)
+                .doesNotThrowAnyException();
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(new DiskSpaceCheck(third, root, List.of(one, one, one))::requireRoom)
+                .withMessageContaining("%d are needed".formatted(4 * third + 3 * 128_000_000L));
+    }
+}

@@ -1,0 +1,91 @@
+package dev.quorate.restore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.restore.rebuild.RevisionBump;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Optional;
+
+/// Which revisions the clients of a cluster can have seen in what was restored from it.
+class RelatedClustersTest {
+    @TempDir private Path root;
+    private StateDirectory home;
+
+    @BeforeEach
+    void open() throws IOException {
+        home = StateDirectory.open(root);
+    }
+
+    private void restored(String name, String from, long served) throws IOException {
+        var origin = from + "/00000000000000c1-aa@40";
+        var cluster = home.newCluster(name);
+        cluster.write(
+                new ClusterRecord(
+                        ClusterRecord.FORMAT,
+                        name,
+                        name + served,
+                        name + "-bb",
+                        Instant.EPOCH,
+                        State.DESTROYED,
+                        origin));
+        new RestoreCheckpoint(
+                        1, "latest", "latest", origin, "", "", 40, served, false, Optional.empty())
+                .write(cluster);
+    }
+
+    private long highest(String cluster) throws IOException {
+        return RelatedClusters.of(home, cluster).highestRevision();
+    }
+
+    @Test
+    void whatWasRestoredFromAClusterCountsForTheNextRestoreOfIt() throws Exception {
+        assertThat(highest("prod")).isZero();
+
+        restored("second", "prod", 1_000);
+        restored("other", "dev", 9_000);
+
+        assertThat(highest("prod")).isEqualTo(1_000);
+    }
+
+    @Test
+    void aClusterWhoseNameAnotherTookStillCounts() throws Exception {
+        restored("second", "prod", 1_000);
+        home.retire("second", "second1000");
+        restored("second", "prod", 500);
+
+        assertThat(highest("prod")).isEqualTo(1_000);
+    }
+
+    @Test
+    void oneRecordThatCannotBeReadKeepsNobodyFromBeingRestored() throws Exception {
+        restored("second", "prod", 1_000);
+        restored("third", "prod", 2_000);
+        var record = root.resolve("clusters/third/records/restore.json");
+        Files.write(record, new byte[] {0, 0});
+
+        assertThat(highest("prod")).isEqualTo(1_000 + RevisionBump.REVISIONS);
+    }
+
+    /// Clients went from one to the next.
+    @Test
+    void whatWasRestoredFromARestoredOneCountsForAllOfThem() throws Exception {
+        restored("second", "prod", 1_000);
+        restored("third", "second", 2_000);
+        restored("fourth", "prod", 3_000);
+
+        assertThat(highest("prod")).isEqualTo(3_000);
+        assertThat(highest("second")).isEqualTo(3_000);
+        assertThat(highest("third")).isEqualTo(3_000);
+    }
+}

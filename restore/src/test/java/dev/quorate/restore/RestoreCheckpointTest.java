@@ -1,0 +1,95 @@
+package dev.quorate.restore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.backup.format.BackupId;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.restore.plan.RestoreChain;
+import dev.quorate.restore.plan.RestorePoint;
+import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.plan.Shelf;
+import dev.quorate.restore.rebuild.ArchivedLeases;
+import dev.quorate.restore.rebuild.RebuildOptions;
+import dev.quorate.restore.rebuild.RevisionBump;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+class RestoreCheckpointTest {
+    private static final ArchivedLeases NO_LEASES = new ArchivedLeases(Map.of(), Set.of());
+
+    @TempDir private Path root;
+
+    private RestorePlan plan(RestoreTarget target, long revision, RevisionBump bump)
+            throws Exception {
+        try (var shelf = new Shelf(root)) {
+            var choice =
+                    new RestorePoint(
+                            target,
+                            new RestoreChain(shelf.base(50), revision, List.of()),
+                            Optional.empty(),
+                            new RestorePoint.Lost(revision, Optional.of(0L), false, List.of()),
+                            List.of(),
+                            List.of());
+            return new RestorePlan(
+                    choice, new RebuildOptions(bump, false, EtcdVersion.parse("3.6.16")));
+        }
+    }
+
+    @Test
+    void staysWithTheClusterThatIsMade() throws Exception {
+        var home = new FileClusterState(root);
+        var plan = plan(new RestoreTarget.Latest(), 40, RevisionBump.beyond(60));
+
+        assertThat(RestoreCheckpoint.read(home)).isEmpty();
+        RestoreCheckpoint.of(plan, "dev/x@40").write(home);
+        var read = RestoreCheckpoint.read(home).orElseThrow();
+
+        assertThat(read.saysTheSameAs(plan)).isTrue();
+        assertThat(read.bump()).isEqualTo(new RevisionBump.To(1_000_000_060));
+        assertThat(read.asks(new RestoreTarget.Latest())).isTrue();
+        assertThat(read.asks(new RestoreTarget.Revision(40))).isFalse();
+    }
+
+    /// Merged with later segments, those that were read may tell of other leases.
+    @Test
+    void whoGoesOnFindsTheSameLeases() throws Exception {
+        var home = new FileClusterState(root);
+        var plan = plan(new RestoreTarget.Latest(), 40, RevisionBump.beyond(60));
+        var found = new ArchivedLeases(Map.of(7L, 60L, -8L, 90L), Set.of(-8L));
+
+        RestoreCheckpoint.of(plan, "dev/x@40")
+                .placing(plan.choice().route().base().id(), found)
+                .write(home);
+
+        assertThat(RestoreCheckpoint.read(home).flatMap(RestoreCheckpoint::leases)).contains(found);
+    }
+
+    @Test
+    void anotherSnapshotIsAnotherDecision() throws Exception {
+        var plan = plan(new RestoreTarget.Latest(), 40, RevisionBump.beyond(60));
+        var decided = RestoreCheckpoint.of(plan, "dev/x@40");
+        var base = plan.choice().route().base().id();
+
+        var other = new BackupId(base.takenAt(), 41);
+        assertThat(decided.placing(base, NO_LEASES).saysTheSameAs(plan)).isTrue();
+        assertThat(decided.placing(other, NO_LEASES).saysTheSameAs(plan)).isFalse();
+    }
+
+    @Test
+    void aLaterMomentOrAnotherBumpIsAnotherDecision() throws Exception {
+        var latest = new RestoreTarget.Latest();
+        var decided = RestoreCheckpoint.of(plan(latest, 40, RevisionBump.beyond(60)), "dev/x@40");
+
+        assertThat(decided.saysTheSameAs(plan(latest, 41, RevisionBump.beyond(60)))).isFalse();
+        assertThat(decided.saysTheSameAs(plan(latest, 40, RevisionBump.beyond(61)))).isFalse();
+        assertThat(decided.saysTheSameAs(plan(latest, 40, RevisionBump.leftOut()))).isFalse();
+    }
+}

@@ -1,0 +1,137 @@
+package dev.quorate.restore.drill;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.DrillRecord;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.manager.control.OperationListener;
+import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.release.EtcdBinary;
+import dev.quorate.manager.release.ReleaseOrigin;
+import dev.quorate.manager.release.Sha256;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.file.StateDirectory;
+import dev.quorate.restore.RestorePlan;
+import dev.quorate.restore.SnapshotRebuilder;
+import dev.quorate.restore.plan.RestoreChain;
+import dev.quorate.restore.plan.RestorePoint;
+import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.plan.Shelf;
+import dev.quorate.restore.rebuild.RebuildOptions;
+import dev.quorate.restore.rebuild.RestoreSource;
+import dev.quorate.restore.rebuild.RevisionBump;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Optional;
+
+/// Drills that do not come as far as to serve anything.
+class DrillRunnerTest {
+    private static final InstantSource CLOCK = InstantSource.system();
+    private static final int MEMBERS = 3;
+
+    @TempDir private Path root;
+    private Shelf shelf;
+    private final List<OperatorException> damage = new ArrayList<>();
+
+    @BeforeEach
+    void fill() throws IOException {
+        shelf = new Shelf(root);
+    }
+
+    @AfterEach
+    void close() {
+        shelf.close();
+    }
+
+    private static RestorePlan plan(Backup base) {
+        var choice =
+                new RestorePoint(
+                        new RestoreTarget.Latest(),
+                        new RestoreChain(base, 50, List.of()),
+                        Optional.empty(),
+                        new RestorePoint.Lost(50, Optional.of(0L), false, List.of()),
+                        List.of(),
+                        List.of());
+        return new RestorePlan(
+                choice, new RebuildOptions(RevisionBump.leftOut(), false, EtcdVersion.DEFAULT));
+    }
+
+    private RestoreSource archive() throws IOException {
+        return new RestoreSource(shelf.backups(), shelf.log(), shelf.log().catalogue());
+    }
+
+    private DrillRecord hold(RestorePlan plan) throws IOException, InterruptedException {
+        var digests = new HashMap<EtcdBinary, Sha256>();
+        for (var binary : EtcdBinary.values()) {
+            digests.put(binary, new Sha256("0".repeat(64)));
+        }
+        var setting =
+                new DrillRunner.Setting(
+                        MEMBERS,
+                        new EtcdBinaries(
+                                EtcdVersion.DEFAULT, root, ReleaseOrigin.CONFIGURED, "", digests),
+                        (_, _) -> List.of(),
+                        "ann",
+                        "test",
+                        Duration.ofMinutes(1),
+                        CLOCK);
+        return new DrillRunner(StateDirectory.open(root.resolve("home")), archive(), plan, setting)
+                .run(
+                        new DrillRunner.Listeners(
+                                OperationListener.none(), TransferListener.none(), damage::add));
+    }
+
+    @Test
+    void needsRoomForWhatIsFetchedAndRebuiltAndForEveryMemberWithItsLog() throws IOException {
+        var plan = plan(shelf.tooLarge(50));
+        long fetched = plan.choice().route().rawBytes();
+        long rebuilt = new SnapshotRebuilder(archive(), plan, CLOCK).bytesMax();
+
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(() -> hold(plan))
+                .withMessageContaining(
+                        "%d are needed"
+                                .formatted(fetched + rebuilt + MEMBERS * (rebuilt + 128_000_000L)));
+    }
+
+    /// The shelf has a manifest, and no data.
+    @Test
+    void aBackupThatIsDamagedFailsTheDrill() throws Exception {
+        var drill = hold(plan(shelf.base(50)));
+
+        assertThat(drill.passed()).isFalse();
+        assertThat(drill.problem().orElseThrow()).contains("cannot be restored", "is damaged");
+        assertThat(damage)
+                .extracting(OperatorException::code)
+                .containsExactly(ErrorCode.BACKUP_DAMAGED);
+    }
+
+    @Test
+    void makesNothingInAHomeThatIsNotItsOwn() throws IOException {
+        var home = Files.createDirectory(root.resolve("home"));
+        Files.writeString(home.resolve("home.json"), "{\"format\": 99, \"managerUid\": \"x\"}");
+        var plan = plan(shelf.tooLarge(50));
+
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(() -> hold(plan))
+                .satisfies(refusal ->
+                        assertThat(refusal.code()).isEqualTo(ErrorCode.STATE_DIR_TOO_NEW));
+        assertThat(home.resolve("drills")).doesNotExist();
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.restore.drill;
-
-import org.jspecify.annotations.NullMarked;

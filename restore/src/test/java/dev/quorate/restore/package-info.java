@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.restore;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.restore.place;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,246 @@
+package dev.quorate.restore.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.LineageOrigin;
+import dev.quorate.restore.plan.Resolution.Unreachable;
+import dev.quorate.restore.plan.SnapshotHistorySearch.Life;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/// Which revision is the one before the last deletion of a key.
+class BeforeDeleteTest {
+    private static final LineageId OTHER = new LineageId("00000000000000c1-bb");
+
+    @TempDir private Path root;
+    private Shelf shelf;
+
+    @BeforeEach
+    void open() throws Exception {
+        shelf = new Shelf(root);
+    }
+
+    @AfterEach
+    void close() {
+        shelf.close();
+    }
+
+    private RestorePoint chosen(RestoreTarget target) throws Exception {
+        return shelf.chooser(Optional.empty()).choose(target).orThrow();
+    }
+
+    private Unreachable unreachable(RestoreTarget target) throws Exception {
+        return (Unreachable) shelf.chooser(Optional.empty()).choose(target);
+    }
+
+    @Test
+    void findsTheRevisionBeforeTheLastDeletion() throws Exception {
+        shelf.deletes(15, "config");
+        shelf.deletes(33, "config");
+        shelf.deletes(34, "config-other");
+        shelf.archived();
+
+        var choice = chosen(beforeDelete(Optional.empty()));
+
+        assertThat(choice.revision()).isEqualTo(32);
+        assertThat(choice.explanation().getFirst())
+                .contains("'config' was deleted at revision 33", "2026-01-01T12:05:30Z");
+        var earlier = chosen(beforeDelete(Optional.of(Shelf.received(32))));
+        assertThat(earlier.revision()).isEqualTo(14);
+    }
+
+    @Test
+    void looksIntoTheSnapshotsForWhatTheLogDoesNotHave() throws Exception {
+        shelf.archived();
+        shelf.base(70);
+        var asked = new StringBuilder();
+
+        var choice =
+                shelf.chooser(
+                                Optional.empty(),
+                                (snapshot, _) -> {
+                                    asked.append(snapshot.revision()).append(' ');
+                                    return List.of(new Life(3, OptionalLong.of(8)));
+                                })
+                        .choose(beforeDelete(Optional.empty()))
+                        .orThrow();
+
+        assertThat(choice.revision()).isEqualTo(7);
+        assertThat(asked.toString()).isEqualTo("70 ");
+    }
+
+    private static RestoreTarget beforeDelete(Optional<Instant> until) {
+        return new RestoreTarget.BeforeDelete(
+                "config".getBytes(StandardCharsets.UTF_8),
+                until.map(at -> new RestoreTarget.Time(at, at.toString())));
+    }
+
+    /// With a gap as in [Shelf#withAGap], in which the log has an earlier deletion.
+    private Resolution beforeLastDeletion(Optional<Instant> until, Life... lives) throws Exception {
+        shelf.deletes(15, "config");
+        shelf.withAGap();
+        return shelf.chooser(Optional.empty(), (_, _) -> List.of(lives))
+                .choose(beforeDelete(until));
+    }
+
+    /// While nobody archived, the key was deleted once more.
+    @Test
+    void aLaterDeletionInASnapshotWithinTheLogCountsBeforeAnEarlierOneInTheLog() throws Exception {
+        var outcome = beforeLastDeletion(Optional.empty(), new Life(16, OptionalLong.of(38)));
+
+        assertThat(outcome.orThrow().revision()).isEqualTo(37);
+    }
+
+    @Test
+    void neverTakesAnEarlierDeletionWhereTheLastMayLieInAGap() throws Exception {
+        var refused = (Unreachable) beforeLastDeletion(Optional.empty());
+
+        assertThat(refused.code()).isEqualTo(ErrorCode.TARGET_IN_GAP);
+        assertThat(refused.problem()).contains("'config'", "revisions 21 to 35");
+        assertThat(refused.before().orElseThrow().revision()).isEqualTo(20);
+        assertThat(refused.after().orElseThrow().revision()).isEqualTo(35);
+    }
+
+    @Test
+    void aKeyThatOutlivedAGapWasNotDeletedInIt() throws Exception {
+        var outcome = beforeLastDeletion(Optional.empty(), new Life(16, OptionalLong.empty()));
+
+        assertThat(outcome.orThrow().revision()).isEqualTo(14);
+    }
+
+    @Test
+    void aKeyThatWasPutAnewInAGapMayHaveBeenDeletedInIt() throws Exception {
+        var outcome = beforeLastDeletion(Optional.empty(), new Life(25, OptionalLong.empty()));
+
+        assertThat(outcome).isInstanceOf(Unreachable.class);
+    }
+
+    @Test
+    void aGapAfterTheTimeThatIsAskedForDoesNotMatter() throws Exception {
+        var outcome = beforeLastDeletion(Optional.of(Shelf.received(19)));
+
+        assertThat(outcome.orThrow().revision()).isEqualTo(14);
+    }
+
+    /// An archiver that was away receives hours of changes at once.
+    @Test
+    void noEarlierDeletionStandsForOneThatMayHaveBeenMadeByATime() throws Exception {
+        shelf.deletes(15, "config");
+        shelf.deletes(33, "config");
+        shelf.archived();
+        var chooser = shelf.chooser(Optional.empty(), (_, _) -> List.of());
+
+        var meanwhile = Shelf.received(33).minusMillis(500);
+        var unsure = (Unreachable) chooser.choose(beforeDelete(Optional.of(meanwhile)));
+        var earlier = chooser.choose(beforeDelete(Optional.of(Shelf.received(32))));
+
+        assertThat(unsure.problem()).contains("revision 33");
+        assertThat(earlier.orThrow().revision()).isEqualTo(14);
+    }
+
+    /// A snapshot has no times but its own.
+    @Test
+    void refusesToGuessWhetherADeletionWasMadeByATime() throws Exception {
+        shelf.base(10);
+        shelf.base(40);
+        var chooser =
+                shelf.chooser(
+                        Optional.empty(),
+                        (_, _) ->
+                                List.of(
+                                        new Life(2, OptionalLong.of(5)),
+                                        new Life(6, OptionalLong.of(30))));
+
+        var unsure = chooser.choose(beforeDelete(Optional.of(Shelf.received(35))));
+        var sure = chooser.choose(beforeDelete(Optional.of(Shelf.received(40))));
+        var earlier = chooser.choose(beforeDelete(Optional.of(Shelf.received(10))));
+
+        assertThat(((Unreachable) unsure).before().orElseThrow().revision()).isEqualTo(29);
+        assertThat(sure.orThrow().revision()).isEqualTo(29);
+        assertThat(((Unreachable) earlier).problem()).contains("revision 30");
+    }
+
+    /// The later lineage was compacted before anything of it was kept.
+    @Test
+    void aDeletionInAnEarlierLineageIsTheLastOnlyWhereTheLaterOneHidesNone() throws Exception {
+        shelf.deletes(33, "config");
+        shelf.archived();
+        shelf.base(OTHER, 65, 62);
+        shelf.segment(OTHER, 66, 80);
+        var restored =
+                new LineageManifest(
+                        OTHER,
+                        "token",
+                        OTHER.clusterId(),
+                        Optional.of(new LineageOrigin("dev", Shelf.LINEAGE, 60)),
+                        Shelf.received(61));
+        var informed =
+                new SnapshotHistorySearch() {
+                    @Override
+                    public List<Life> lives(Manifest snapshot, byte[] key) {
+                        return List.of();
+                    }
+
+                    @Override
+                    public List<LineageManifest> origins() {
+                        return List.of(restored);
+                    }
+                };
+        var last = beforeDelete(Optional.empty());
+        var earlier = beforeDelete(Optional.of(Shelf.received(40)));
+
+        assertThat(unreachable(last).problem()).contains("revisions 2 to 62");
+        assertThat(chosen(earlier).revision()).isEqualTo(32);
+        assertThat(shelf.chooser(Optional.empty(), informed).choose(last).orThrow().revision())
+                .isEqualTo(32);
+    }
+
+    @Test
+    void aLineageOfWhichNothingIsRestoredUnaskedMayHideTheLastDeletion() throws Exception {
+        shelf.deletes(33, "config");
+        shelf.archived();
+        shelf.suspectBase(OTHER, 65);
+
+        assertThat(unreachable(beforeDelete(Optional.empty())).problem())
+                .contains("lineage " + OTHER, "suspect");
+        assertThat(chosen(beforeDelete(Optional.of(Shelf.received(40)))).revision()).isEqualTo(32);
+    }
+
+    @Test
+    void saysWhereALaterDeletionWouldNotBeKnownYet() throws Exception {
+        shelf.deletes(33, "config");
+        shelf.archived();
+
+        var choice =
+                shelf.chooser(Optional.of(new LiveRevision(75, true, Shelf.received(80))))
+                        .choose(beforeDelete(Optional.empty()))
+                        .orThrow();
+
+        assertThat(choice.revision()).isEqualTo(32);
+        assertThat(choice.explanation().getLast()).contains("revisions 61 to 75");
+    }
+
+    @Test
+    void saysThatNoSuchDeletionIsKept() throws Exception {
+        shelf.archived();
+
+        var refused = unreachable(beforeDelete(Optional.empty()));
+
+        assertThat(refused.code()).isEqualTo(ErrorCode.NO_SUCH_DELETE);
+        assertThat(refused.problem()).contains("config");
+    }
+}

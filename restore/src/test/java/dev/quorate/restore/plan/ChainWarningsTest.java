@@ -1,0 +1,58 @@
+package dev.quorate.restore.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.backup.catalog.Gap;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+
+class ChainWarningsTest {
+    private static List<String> caveats(Shelf shelf) throws IOException {
+        var holdings = shelf.holdings();
+        return ChainWarnings.of(holdings, holdings.newest().orElseThrow());
+    }
+
+    @Test
+    void aDamagedSegmentIsNoneOnceRetentionHasRemovedWhatWasAroundIt(@TempDir Path root)
+            throws Exception {
+        try (var shelf = new Shelf(root)) {
+            shelf.segment(1, 20);
+            shelf.base(50);
+            var segment = shelf.log().catalogue().segments().getFirst().key().text();
+            var file = shelf.directory().resolve(segment);
+            var bytes = Files.readAllBytes(file);
+            Files.delete(file);
+            Files.write(file, Arrays.copyOf(bytes, bytes.length / 2));
+            assertThat(caveats(shelf)).anyMatch(text -> text.startsWith("1 objects"));
+
+            shelf.log()
+                    .recordRemoved(
+                            new Gap(Shelf.LINEAGE, 1, 30, Gap.RETENTION, Shelf.NOON), shelf.key);
+
+            assertThat(caveats(shelf)).noneMatch(text -> text.contains("cannot be used"));
+        }
+    }
+
+    /// As with etcd before 3.5: authentication may have been switched on since.
+    @Test
+    void saysWhereNobodyKnowsWhetherUsersAndRolesWereChanged(@TempDir Path root) throws Exception {
+        try (var shelf = new Shelf(root)) {
+            shelf.base(10);
+            shelf.segment(11, 20);
+            assertThat(caveats(shelf)).noneMatch(text -> text.contains("is not known"));
+
+            shelf.usersUntold();
+            shelf.segment(21, 30);
+
+            assertThat(caveats(shelf))
+                    .anySatisfy(text -> assertThat(text).contains("users", "is not known"));
+        }
+    }
+}

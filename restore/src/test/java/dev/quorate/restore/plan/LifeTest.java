@@ -1,0 +1,63 @@
+package dev.quorate.restore.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.restore.plan.SnapshotHistorySearch.Life;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.zip.GZIPInputStream;
+
+/// What a snapshot of a real member, compacted at revision 92, still tells of keys.
+class LifeTest {
+    @TempDir private Path directory;
+    private Path file;
+
+    @BeforeEach
+    void unpack() throws IOException {
+        file = directory.resolve("compacted.db");
+        try (var packed =
+                new GZIPInputStream(
+                        Objects.requireNonNull(
+                                LifeTest.class.getResourceAsStream(
+                                        "/snapshots/3.6.16-compacted.db.gz")))) {
+            Files.copy(packed, file);
+        }
+    }
+
+    private List<Life> lives(String key) throws IOException {
+        try (var snapshot = SnapshotFile.open(file)) {
+            return Life.of(snapshot.entries(), key.getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    @Test
+    void aKeyThatIsThereHasBeenSinceItWasCreated() throws IOException {
+        assertThat(lives("stays")).containsExactly(new Life(91, OptionalLong.empty()));
+    }
+
+    @Test
+    void aDeletionAfterTheCompactionEndsALife() throws IOException {
+        assertThat(lives("t/0")).containsExactly(new Life(96, OptionalLong.of(97)));
+    }
+
+    @Test
+    void ofADeletionAtTheCompactionOnlyTheEndIsLeft() throws IOException {
+        assertThat(lives("gone")).containsExactly(new Life(92, OptionalLong.of(92)));
+    }
+
+    @Test
+    void nothingIsToldOfWhatWasCompacted() throws IOException {
+        assertThat(lives("k/003")).isEmpty();
+    }
+}

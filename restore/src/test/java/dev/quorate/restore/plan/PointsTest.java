@@ -1,0 +1,459 @@
+package dev.quorate.restore.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.RecoveryWindow.Hole;
+import dev.quorate.restore.plan.Resolution.Unreachable;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/// Which revision a target means, and which way leads there.
+class PointsTest {
+    private static final LineageId OTHER = new LineageId("00000000000000c1-bb");
+
+    @TempDir private Path root;
+    private Shelf shelf;
+
+    @BeforeEach
+    void open() throws Exception {
+        shelf = new Shelf(root);
+    }
+
+    @AfterEach
+    void close() {
+        shelf.close();
+    }
+
+    private RestorePoint chosen(RestoreTarget target) throws Exception {
+        return shelf.chooser(Optional.empty()).choose(target).orThrow();
+    }
+
+    private Unreachable unreachable(RestoreTarget target) throws Exception {
+        return (Unreachable) shelf.chooser(Optional.empty()).choose(target);
+    }
+
+    private static RestoreTarget.Time at(Instant time) {
+        return new RestoreTarget.Time(time, time.toString());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "10, 10, 0",
+        "11, 10, 1",
+        "30, 10, 1",
+        "31, 10, 2",
+        "49, 10, 3",
+        "50, 50, 0",
+        "51, 50, 1",
+        "60, 50, 1"
+    })
+    void goesOnFromTheNearestSnapshotBelow(long revision, long base, int segments)
+            throws Exception {
+        shelf.archived();
+
+        var route = chosen(new RestoreTarget.Revision(revision)).route();
+
+        assertThat(route.base().manifest().revision()).isEqualTo(base);
+        assertThat(route.segments()).hasSize(segments);
+        assertThat(route.truncates()).isFalse();
+    }
+
+    @Test
+    void cutsARevisionOutOfALaterSnapshotWhereNoneBelowLeadsToIt() throws Exception {
+        shelf.withAGap();
+
+        var choice = chosen(new RestoreTarget.Revision(37));
+
+        assertThat(choice.route().base().manifest().revision()).isEqualTo(40);
+        assertThat(choice.route().truncates()).isTrue();
+        assertThat(choice.caveats()).anySatisfy(text -> assertThat(text).contains("cut out"));
+    }
+
+    /// No manager has to remember anything for that.
+    @Test
+    void whatComesBeforeAMissingSegmentIsOfferedAndNotTakenForTheLatest() throws Exception {
+        shelf.base(10);
+        shelf.segment(11, 20);
+        shelf.segment(31, 40);
+
+        var refusal = unreachable(new RestoreTarget.Latest()).exception();
+
+        assertThat(refusal.failure().exitCode()).isEqualTo(13);
+        assertThat(refusal.problem()).contains("archived up to revision 40", "revision 20 at most");
+        assertThat(refusal.remedy()).contains("--to-revision 20");
+    }
+
+    /// Another way may lead there, and the fetch finds it.
+    @Test
+    void aDamagedSegmentKeepsNothingFromBeingChosen() throws Exception {
+        shelf.archived();
+        shelf.rot(31);
+
+        var choice = chosen(new RestoreTarget.Revision(35));
+
+        assertThat(choice.lost().last()).isEqualTo(60);
+        assertThat(choice.lost().events()).as("that nobody can count").isEmpty();
+    }
+
+    /// A watch does not tell of them.
+    @Test
+    void saysWhichUsersAndRolesComeBack() throws Exception {
+        shelf.users(3);
+        shelf.base(10);
+        shelf.segment(11, 20);
+        shelf.users(4);
+        shelf.segment(21, 30);
+
+        assertThat(chosen(new RestoreTarget.Revision(20)).caveats())
+                .anyMatch(text -> text.contains("come back as the snapshot has them"))
+                .noneMatch(text -> text.contains("do not come back"));
+        assertThat(chosen(new RestoreTarget.Revision(30)).caveats())
+                .anyMatch(text -> text.contains("Users or roles were changed after the snapshot"));
+    }
+
+    /// Whoever was revoked would have access again.
+    @Test
+    void prefersTheSnapshotWithTheLastChangeOfUsersToTheOneThatMoreIsProvenOf() throws Exception {
+        shelf.users(3);
+        shelf.provenBase(10);
+        shelf.users(4);
+        shelf.base(20);
+        shelf.segment(11, 30);
+
+        var route = chosen(new RestoreTarget.Revision(30)).route();
+
+        assertThat(route.base().manifest().revision()).isEqualTo(20);
+        assertThat(chosen(new RestoreTarget.Revision(15)).route().base().manifest().revision())
+                .isEqualTo(10);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"20, true", "21, false", "34, false", "35, true", "50, true", "51, false"})
+    void reachesExactlyWhatTheWindowShows(long revision, boolean reachable) throws Exception {
+        shelf.withAGap();
+
+        var outcome = shelf.chooser(Optional.empty()).choose(new RestoreTarget.Revision(revision));
+
+        assertThat(outcome instanceof Resolution.Chosen).isEqualTo(reachable);
+    }
+
+    @Test
+    void namesTheNearestPointsBesideAGap() throws Exception {
+        shelf.withAGap();
+
+        var refused = unreachable(new RestoreTarget.Revision(25));
+
+        assertThat(refused.code()).isEqualTo(ErrorCode.TARGET_IN_GAP);
+        assertThat(refused.before().orElseThrow().revision()).isEqualTo(20);
+        assertThat(refused.after().orElseThrow().revision()).isEqualTo(35);
+        assertThat(refused.exception().failure()).isEqualTo(Failure.TARGET_UNREACHABLE);
+        assertThat(refused.exception().remedy())
+                .contains("--to-revision 20 (2026-01-01T12:03:20Z)", "--to-revision 35");
+    }
+
+    /// Retention had no need of what came before 29, and what followed was deleted by somebody.
+    @Test
+    void aReasonForAGapIsNoneForWhatIsMissingBesideIt() throws Exception {
+        shelf.withAGap();
+        shelf.log().record(new Gap(Shelf.LINEAGE, 1, 28, Gap.RETENTION, Shelf.NOON), shelf.key);
+
+        assertThat(shelf.holdings().window().holes())
+                .containsExactly(
+                        new Hole(Shelf.LINEAGE, 21, 28, List.of(Gap.RETENTION)),
+                        new Hole(Shelf.LINEAGE, 29, 34, List.of()));
+    }
+
+    @Test
+    void namesTheEndOfWhatIsKeptForWhatComesAfter() throws Exception {
+        shelf.archived();
+
+        var refused = unreachable(new RestoreTarget.Revision(61));
+
+        assertThat(refused.code()).isEqualTo(ErrorCode.TARGET_OUTSIDE_WINDOW);
+        assertThat(refused.before().orElseThrow().revision()).isEqualTo(60);
+        assertThat(refused.after()).isEmpty();
+    }
+
+    @Test
+    void theNewestMomentIsTheEndOfTheLog() throws Exception {
+        shelf.archived();
+
+        var choice = chosen(new RestoreTarget.Latest());
+
+        assertThat(choice.revision()).isEqualTo(60);
+        assertThat(choice.moment().orElseThrow().notAfter()).isEqualTo(Shelf.received(60));
+        assertThat(choice.lost().last()).isEqualTo(60);
+    }
+
+    @Test
+    void theNewestMomentWithoutALogIsTheNewestSnapshot() throws Exception {
+        shelf.base(10);
+        shelf.base(50);
+
+        var choice = chosen(new RestoreTarget.Latest());
+
+        assertThat(choice.revision()).isEqualTo(50);
+        assertThat(choice.route().segments()).isEmpty();
+    }
+
+    @Test
+    void aSnapshotOfAClockThatRanAheadIsNotTheNewestMoment() throws Exception {
+        shelf.base(shelf.manifest(Shelf.LINEAGE, 10, -1, Shelf.received(9999)));
+        shelf.base(Shelf.LINEAGE, 40, 35);
+
+        assertThat(chosen(new RestoreTarget.Latest()).revision()).isEqualTo(40);
+    }
+
+    @Test
+    void aTimeIsTheLastRevisionThatHadBeenReceivedByThen() throws Exception {
+        shelf.archived();
+
+        var choice = chosen(at(Shelf.received(33).plusSeconds(5)));
+
+        assertThat(choice.revision()).isEqualTo(33);
+        assertThat(choice.explanation().getFirst())
+                .contains("revision 33", "between 2026-01-01T12:05:29Z and 2026-01-01T12:05:30Z");
+        assertThat(choice.explanation().get(1)).contains("revision 34");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"30, 30", "45, 45", "46, 46", "60, 60"})
+    void aTimeIsInclusiveAtTheBordersOfSegments(long received, long revision) throws Exception {
+        shelf.archived();
+        var later = shelf.chooser(Optional.of(new LiveRevision(60, true, Shelf.received(1000))));
+
+        var choice = later.choose(at(Shelf.received(received))).orThrow();
+
+        assertThat(choice.revision()).isEqualTo(revision);
+    }
+
+    @Test
+    void saysHowManyRevisionsMayHaveBeenMadeByThenToo() throws Exception {
+        shelf.archived();
+
+        // Revision 34 was made between one second before it was received and then.
+        var choice = chosen(at(Shelf.received(34).minusMillis(500)));
+
+        assertThat(choice.revision()).isEqualTo(33);
+        assertThat(choice.explanation())
+                .anySatisfy(text -> assertThat(text).contains("1 revisions above may"));
+    }
+
+    /// The archiver was away, and received late what the snapshot already has.
+    @Test
+    void aSnapshotTellsHowFarTheClusterHadComeBeforeItsChangesWereReceived() throws Exception {
+        shelf.awaySince(Shelf.received(10));
+        shelf.archived();
+        shelf.base(shelf.manifest(Shelf.LINEAGE, 40, -1, Shelf.received(33)));
+
+        var choice = chosen(at(Shelf.received(34)));
+
+        assertThat(choice.revision()).isEqualTo(40);
+        assertThat(choice.explanation().get(1)).contains("revision 41");
+        assertThat(chosen(at(Shelf.received(32))).revision()).isEqualTo(32);
+    }
+
+    /// It may be the very change that is to be undone.
+    @ParameterizedTest
+    @ValueSource(longs = {40, 45, 55})
+    void aSnapshotOfAClockThatRanBehindTakesInNothingThatCameLater(long revision) throws Exception {
+        shelf.archived();
+        shelf.base(shelf.manifest(Shelf.LINEAGE, revision, -1, Shelf.received(33)));
+
+        assertThat(chosen(at(Shelf.received(34))).revision()).isEqualTo(34);
+    }
+
+    @Test
+    void aTimeWithinAGapHasNoAnswerButTwoNeighbours() throws Exception {
+        shelf.withAGap();
+
+        var refused = unreachable(at(Shelf.received(30)));
+
+        assertThat(refused.code()).isEqualTo(ErrorCode.TARGET_IN_GAP);
+        assertThat(refused.before().orElseThrow().revision()).isEqualTo(20);
+        assertThat(refused.after().orElseThrow().revision()).isEqualTo(40);
+    }
+
+    @Test
+    void aTimeAfterTheLastChangeNeedsSomebodyWhoKnowsThatNothingCameAfterIt() throws Exception {
+        shelf.archived();
+        var time = Shelf.received(60).plusSeconds(100);
+        var asked = time.plusSeconds(10);
+
+        assertThat(unreachable(at(time)).before().orElseThrow().revision()).isEqualTo(60);
+        var idle = shelf.chooser(Optional.of(new LiveRevision(60, true, asked)));
+        assertThat(idle.choose(at(time)).orThrow().revision()).isEqualTo(60);
+        for (var other :
+                new LiveRevision[] {
+                    new LiveRevision(61, true, asked),
+                    new LiveRevision(60, false, asked),
+                    new LiveRevision(60, true, time.minusSeconds(1))
+                }) {
+            assertThat(shelf.chooser(Optional.of(other)).choose(at(time)))
+                    .isInstanceOf(Unreachable.class);
+        }
+    }
+
+    @Test
+    void aTimeBetweenTwoSnapshotsOfOneRevisionIsThatRevision() throws Exception {
+        shelf.base(10);
+        var later = shelf.manifest(Shelf.LINEAGE, 10, -1, Shelf.received(10).plusSeconds(3600));
+        var first = shelf.holdings().usable().getFirst();
+        shelf.add(new Backup(later, first.signing(), Optional.empty(), false));
+
+        assertThat(chosen(at(Shelf.received(10).plusSeconds(60))).revision()).isEqualTo(10);
+    }
+
+    @Test
+    void aTimeBeforeTheFirstSnapshotIsOutside() throws Exception {
+        shelf.archived();
+
+        var refused = unreachable(at(Shelf.received(9)));
+
+        assertThat(refused.code()).isEqualTo(ErrorCode.TARGET_OUTSIDE_WINDOW);
+        assertThat(refused.after().orElseThrow().revision()).isEqualTo(10);
+    }
+
+    @Test
+    void takesTheLineageThatWasWrittenLastAndSaysSo() throws Exception {
+        shelf.archived();
+        shelf.base(OTHER, 55, 50);
+        shelf.segment(OTHER, 56, 80);
+
+        var both = chosen(new RestoreTarget.Revision(58));
+        assertThat(both.lineage()).isEqualTo(OTHER);
+        assertThat(both.explanation().getFirst()).contains("2 lineages");
+        var older = chosen(new RestoreTarget.Revision(45));
+        assertThat(older.lineage()).isEqualTo(Shelf.LINEAGE);
+        assertThat(older.explanation().getFirst()).contains("not written last");
+    }
+
+    @Test
+    void takesTheLineageThatIsNamed() throws Exception {
+        shelf.archived();
+        shelf.base(OTHER, 55, 50);
+        shelf.segment(OTHER, 56, 80);
+
+        var earlier = chosen(new RestoreTarget.Revision(58, Optional.of(Shelf.LINEAGE)));
+        assertThat(earlier.lineage()).isEqualTo(Shelf.LINEAGE);
+        assertThat(earlier.revision()).isEqualTo(58);
+        assertThat(earlier.target().requested()).isEqualTo(Shelf.LINEAGE + "@58");
+        var refused = unreachable(new RestoreTarget.Revision(45, Optional.of(OTHER)));
+        assertThat(refused.problem()).contains("of lineage " + OTHER);
+    }
+
+    /// The later one may have that number, too, some day.
+    @Test
+    void namesTheLineageOfTheNearestPointsWhereThereAreSeveral() throws Exception {
+        shelf.archived();
+        shelf.base(OTHER, 65, 62);
+        shelf.segment(OTHER, 66, 80);
+
+        var between = unreachable(at(Shelf.received(62)));
+
+        assertThat(between.exception().remedy())
+                .contains(
+                        "--to-revision " + Shelf.LINEAGE + "@60 (",
+                        "--to-revision " + OTHER + "@65 (");
+    }
+
+    @Test
+    void offersNothingOfAnotherLineageThanTheOneThatIsNamed() throws Exception {
+        shelf.archived();
+        shelf.base(OTHER, 65, 62);
+        shelf.segment(OTHER, 66, 80);
+
+        var behind = unreachable(new RestoreTarget.Revision(61, Optional.of(Shelf.LINEAGE)));
+
+        assertThat(behind.code()).isEqualTo(ErrorCode.TARGET_OUTSIDE_WINDOW);
+        assertThat(behind.before().orElseThrow().lineage()).isEqualTo(Shelf.LINEAGE);
+        assertThat(behind.after()).isEmpty();
+    }
+
+    @Test
+    void namesTheLineageThatTheClusterWentOnWith() throws Exception {
+        shelf.archived();
+        shelf.base(OTHER, 65, 62);
+        shelf.segment(OTHER, 66, 80);
+
+        var earlier = chosen(new RestoreTarget.Revision(60, Optional.of(Shelf.LINEAGE))).lost();
+        assertThat(earlier.last()).isEqualTo(60);
+        assertThat(earlier.later()).containsExactly(OTHER);
+        assertThat(chosen(new RestoreTarget.Latest()).lost().later()).isEmpty();
+    }
+
+    @Test
+    void countsWhatIsLostAgainstTheClusterWhereItAnswers() throws Exception {
+        shelf.archived();
+        var target = new RestoreTarget.Revision(40);
+
+        var kept = chosen(target).lost();
+        assertThat(kept).isEqualTo(new RestorePoint.Lost(60, Optional.of(20L), false, List.of()));
+        var live =
+                shelf.chooser(Optional.of(new LiveRevision(75, true, Shelf.received(80))))
+                        .choose(target)
+                        .orThrow()
+                        .lost();
+        assertThat(live).isEqualTo(new RestorePoint.Lost(75, Optional.empty(), true, List.of()));
+        var withoutQuorum =
+                shelf.chooser(Optional.of(new LiveRevision(60, false, Shelf.received(80))))
+                        .choose(new RestoreTarget.Revision(60))
+                        .orThrow()
+                        .lost();
+        assertThat(withoutQuorum.live()).as("who is silent may have more").isFalse();
+    }
+
+    @Test
+    void namesTheSegmentThatCannotBeRead() throws Exception {
+        shelf.archived();
+        try (var files = Files.walk(shelf.directory())) {
+            var segment =
+                    files.filter(file -> file.toString().contains("00000000000000000031-"))
+                            .findFirst()
+                            .orElseThrow();
+            var bytes = Files.readAllBytes(segment);
+            bytes[bytes.length / 3] ^= 1;
+            Files.delete(segment);
+            Files.write(segment, bytes);
+        }
+
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(() -> chosen(at(Shelf.received(33))))
+                .satisfies(damaged -> assertThat(damaged.failure()).isEqualTo(Failure.MISMATCH))
+                .satisfies(damaged ->
+                        assertThat(damaged.remedy())
+                                .contains("--to-revision " + Shelf.LINEAGE + "@30"))
+                .withMessageContaining("revision 31");
+    }
+
+    @Test
+    void aTimeIsFoundHoweverCloseToItsBorders() throws Exception {
+        shelf.archived();
+        for (long revision = 11; revision < 60; revision++) {
+            for (var offset : new Duration[] {Duration.ZERO, Duration.ofSeconds(9)}) {
+                var choice = chosen(at(Shelf.received(revision).plus(offset)));
+                assertThat(choice.revision()).as(revision + " " + offset).isEqualTo(revision);
+            }
+        }
+    }
+}

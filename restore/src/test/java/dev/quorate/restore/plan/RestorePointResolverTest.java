@@ -1,0 +1,411 @@
+package dev.quorate.restore.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.VerificationRecord;
+import dev.quorate.backup.format.ContentDigest;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.SignatureStatus;
+import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.log.LogCatalog.Unusable;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.verify.HighWatermark;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.spec.value.MemberId;
+
+import org.junit.jupiter.api.Test;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+class RestorePointResolverTest {
+    private static final SigningKey OURS = SigningKey.create();
+    private static final SigningKey STRANGER = SigningKey.create();
+    private static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
+
+    private static Manifest manifest(int hour, List<String> suspicions) {
+        return manifest(LINEAGE, hour, suspicions);
+    }
+
+    private static Manifest manifest(LineageId lineage, int hour, List<String> suspicions) {
+        var taken = Instant.parse("2026-01-01T%02d:00:00Z".formatted(hour));
+        var digest = new ContentDigest("0".repeat(64), 100);
+        return new Manifest(
+                "dev",
+                "uid",
+                lineage,
+                "00000000000000c1",
+                "3.6.16",
+                "3.6.0",
+                new Manifest.Source("dev-1", new MemberId(1), hour),
+                hour * 100L,
+                -1,
+                10,
+                42,
+                digest,
+                digest,
+                Optional.empty(),
+                new Manifest.Auth(false, 1),
+                "test",
+                taken,
+                taken,
+                suspicions);
+    }
+
+    private static Backup backup(int hour, SignatureStatus signing) {
+        return new Backup(manifest(hour, List.of()), signing, Optional.empty(), false);
+    }
+
+    private static SignatureStatus by(SigningKey key) {
+        return new SignatureStatus.Signed(key.verifyingKey());
+    }
+
+    private static Backup damaged(int hour) {
+        var manifest = manifest(hour, List.of());
+        var proof =
+                new VerificationRecord(
+                        manifest.id(),
+                        LINEAGE,
+                        manifest.stored(),
+                        VerificationLevel.DAMAGED,
+                        Optional.of("the data is not what was stored"),
+                        "test",
+                        manifest.takenAt());
+        return new Backup(manifest, by(OURS), Optional.of(proof), false);
+    }
+
+    private static RestorePointResolver among(TrustedSigners trust, Backup... backups) {
+        return among(trust, HighWatermark.NONE, backups);
+    }
+
+    private static RestorePointResolver among(
+            TrustedSigners trust, HighWatermark highest, Backup... backups) {
+        return among(trust, highest, 0, backups);
+    }
+
+    private static RestorePointResolver among(
+            TrustedSigners trust, HighWatermark highest, int waiting, Backup... backups) {
+        var catalogue = new Catalog("dev", List.of(backups), List.of(), List.of());
+        return new RestorePointResolver(
+                new RestorableCatalog(
+                        catalogue,
+                        new LogCatalog("dev", List.of(), List.of(), List.of()),
+                        trust.key(catalogue),
+                        highest,
+                        waiting),
+                new LogSearch((_, _) -> {
+                    throw new AssertionError("there is no log");
+                }),
+                (_, _) -> List.of(),
+                Optional.empty());
+    }
+
+    private static Backup chosen(RestorePointResolver chooser, RestoreTarget target)
+            throws Exception {
+        return chooser.choose(target).orThrow().route().base();
+    }
+
+    private static TrustedSigners ours() {
+        return new TrustedSigners.Known(OURS.verifyingKey());
+    }
+
+    private static OperatorException refusal(RestorePointResolver chooser, RestoreTarget target) {
+        return catchThrowableOfType(
+                OperatorException.class, () -> chooser.choose(target).orThrow());
+    }
+
+    @Test
+    void takesTheNewestBackup() throws Exception {
+        var taken =
+                chosen(
+                        among(
+                                ours(),
+                                backup(1, by(OURS)),
+                                backup(3, by(OURS)),
+                                backup(2, by(OURS))),
+                        new RestoreTarget.Latest());
+
+        assertThat(taken.manifest().revision()).isEqualTo(300);
+    }
+
+    @Test
+    void takesTheBackupThatIsNamedAlthoughThereIsANewerOne() throws Exception {
+        var named = backup(1, by(OURS));
+
+        var taken =
+                chosen(
+                        among(ours(), named, backup(2, by(OURS))),
+                        new RestoreTarget.Snapshot(named.id().toString()));
+
+        assertThat(taken).isEqualTo(named);
+    }
+
+    @Test
+    void neverTakesADamagedBackupByItself() throws Exception {
+        var taken =
+                chosen(among(ours(), backup(1, by(OURS)), damaged(2)), new RestoreTarget.Latest());
+
+        assertThat(taken.manifest().revision()).isEqualTo(100);
+    }
+
+    @Test
+    void findsAnotherWayToWhatATimeMeantWhereTheFirstProvedDamaged() throws Exception {
+        var time = new RestoreTarget.Time(Instant.EPOCH, "now-15m");
+
+        var choice = among(ours(), damaged(2), backup(3, by(OURS))).again(time, LINEAGE, 200);
+
+        assertThat(choice.target()).isEqualTo(time);
+        assertThat(choice.revision()).isEqualTo(200);
+        assertThat(choice.route().base().manifest().revision()).isEqualTo(300);
+    }
+
+    @Test
+    void refusesADamagedBackupThatIsNamedAndOffersTheNewestGoodOne() throws Exception {
+        var bad = damaged(2);
+        var good = backup(1, by(OURS));
+
+        var refusal =
+                refusal(among(ours(), good, bad), new RestoreTarget.Snapshot(bad.id().toString()));
+
+        assertThat(refusal.failure()).isEqualTo(Failure.MISMATCH);
+        assertThat(refusal.remedy()).contains(good.id().toString());
+    }
+
+    /// Whoever may write to the store can put something there.
+    @Test
+    void namesWhatLiesInThePlaceOfASegmentThatIsNeeded() throws Exception {
+        var name = "%020d-%020d-00000000.qlog.zst".formatted(101, 102);
+        var planted =
+                new Unusable(
+                        new ObjectKey("dev/log/%s/%s".formatted(LINEAGE, name)),
+                        "is signed by another key",
+                        false);
+        var among = among(ours(), backup(1, by(OURS)));
+        var log = new LogCatalog("dev", List.of(), List.of(), List.of(planted));
+        var chooser =
+                new RestorePointResolver(
+                        among.holdings().over(log), among.log(), among.bases(), Optional.empty());
+
+        for (long revision : new long[] {101, 103}) {
+            var refusal = refusal(chooser, new RestoreTarget.Revision(revision));
+
+            assertThat(refusal.failure()).isEqualTo(Failure.MISMATCH);
+            assertThat(refusal.problem()).endsWith(name + " is signed by another key");
+            assertThat(refusal.remedy()).contains("--to-revision 100");
+        }
+        assertThat(refusal(among, new RestoreTarget.Revision(101)).failure())
+                .isEqualTo(Failure.TARGET_UNREACHABLE);
+    }
+
+    /// Nothing in what is left tells of it.
+    @Test
+    void whatIsLeftWhenTheNewestBackupWasTakenAwayIsOfferedAndNotTakenForTheLatest()
+            throws Exception {
+        var older = backup(1, by(OURS));
+        var newest = backup(2, by(OURS));
+        var highest = new HighWatermark(Optional.of(newest.id()), Optional.empty());
+
+        var refusal = refusal(among(ours(), highest, older), new RestoreTarget.Latest());
+        var without =
+                among(ours(), highest, older).choose(new RestoreTarget.Revision(100)).orThrow();
+        var with =
+                among(ours(), highest, older, newest).choose(new RestoreTarget.Latest()).orThrow();
+
+        assertThat(refusal.failure()).isEqualTo(Failure.MISMATCH);
+        assertThat(refusal.problem()).contains(newest.id().toString(), "set back");
+        assertThat(refusal.remedy()).contains("--to-revision 100");
+        assertThat(without.caveats())
+                .anySatisfy(text ->
+                        assertThat(text).contains(newest.id().toString(), "does not have it"));
+        assertThat(with.caveats()).noneMatch(text -> text.contains("does not have it"));
+    }
+
+    @Test
+    void theLatestIsRefusedWhereArchivedChangesAreGoneThatNoSnapshotHas() throws Exception {
+        var backup = backup(1, by(OURS));
+        var latest = new RestoreTarget.Latest();
+        var later = new LineageId("00000000000000c1-bb");
+
+        assertThat(refusal(among(ours(), archived(LINEAGE, 101), backup), latest).code())
+                .isEqualTo(ErrorCode.LATEST_NOT_RESTORABLE);
+        assertThat(refusal(among(ours(), archived(later, 7), backup), latest).problem())
+                .contains("revision 7 of lineage " + later);
+        assertThat(chosen(among(ours(), archived(LINEAGE, 100), backup), latest)).isEqualTo(backup);
+    }
+
+    @Test
+    void theLatestIsRefusedWhereTheDataOfTheNewestBackupIsGone() throws Exception {
+        var newest = new Backup(manifest(2, List.of()), by(OURS), List.of(), false, false);
+
+        var refusal =
+                refusal(among(ours(), backup(1, by(OURS)), newest), new RestoreTarget.Latest());
+
+        assertThat(refusal.problem()).contains("backup %s is gone".formatted(newest.id()));
+        assertThat(refusal.remedy()).contains("--to-revision 100");
+    }
+
+    private static HighWatermark archived(LineageId lineage, long revision) {
+        return new HighWatermark(
+                Optional.empty(), Optional.of(new HighWatermark.Archived(lineage, revision)));
+    }
+
+    /// The store is a copy of it, and was not complete when it took its place.
+    @Test
+    void saysThatTheStoreBeforeHadMore() throws Exception {
+        var backup = backup(1, by(OURS));
+        var revision = backup.manifest().revision();
+
+        assertThat(caveats(revision + 1, backup))
+                .anySatisfy(text -> assertThat(text).contains("revision 101 in s3://old;"));
+        assertThat(caveats(revision, backup)).noneMatch(text -> text.contains("s3://old"));
+    }
+
+    private static List<String> caveats(long elsewhere, Backup backup) throws Exception {
+        var before =
+                new HighWatermark.Elsewhere(
+                        "s3://old", new HighWatermark.Archived(LINEAGE, elsewhere));
+        var highest = new HighWatermark(Optional.empty(), Optional.empty(), Optional.of(before));
+        return among(ours(), highest, backup)
+                .choose(new RestoreTarget.Latest())
+                .orThrow()
+                .caveats();
+    }
+
+    @Test
+    void saysThatLaterChangesHaveNotComeIntoTheStore() throws Exception {
+        var latest = new RestoreTarget.Latest();
+        var backup = backup(1, by(OURS));
+
+        assertThat(among(ours(), HighWatermark.NONE, 2, backup).choose(latest).orThrow().caveats())
+                .anySatisfy(text -> assertThat(text).contains("2 segments", "quorate daemon run"));
+        assertThat(among(ours(), backup).choose(latest).orThrow().caveats())
+                .noneMatch(text -> text.contains("segments"));
+
+        var beyond =
+                refusal(
+                        among(ours(), HighWatermark.NONE, 2, backup),
+                        new RestoreTarget.Revision(backup.manifest().revision() + 1));
+        assertThat(beyond.problem()).contains("2 segments");
+        assertThat(beyond.remedy()).contains("quorate daemon run", "--to-revision");
+    }
+
+    private static Backup suspect(int hour) {
+        return new Backup(
+                manifest(hour, List.of("The revision fell.")), by(OURS), Optional.empty(), false);
+    }
+
+    /// As is advised where the first backups were taken under an alarm. What somebody else put
+    /// beside them does not hide how far the cluster is.
+    @Test
+    void takesASuspectBackupThatIsNamedWhileTheClusterAnswers() throws Exception {
+        var suspect = suspect(5);
+        var other = manifest(new LineageId("00000000000000c2-bb"), 23, List.of());
+        var planted = new Backup(other, by(STRANGER), Optional.empty(), false);
+        var among = among(ours(), suspect, planted);
+        var live = Optional.of(new LiveRevision(700, true, Instant.EPOCH));
+
+        var choice =
+                new RestorePointResolver(among.holdings(), among.log(), among.bases(), live)
+                        .choose(new RestoreTarget.Snapshot(suspect.id().toString()))
+                        .orThrow();
+
+        assertThat(choice.lost())
+                .isEqualTo(new RestorePoint.Lost(700, Optional.empty(), true, List.of()));
+    }
+
+    @Test
+    void neverTakesASuspectBackupByItself() throws Exception {
+        var choice =
+                among(ours(), backup(1, by(OURS)), suspect(5))
+                        .choose(new RestoreTarget.Latest())
+                        .orThrow();
+
+        assertThat(choice.revision()).isEqualTo(100);
+        assertThat(choice.lost().last()).isEqualTo(500);
+    }
+
+    @Test
+    void neverTakesWhatAStrangerSigned() throws Exception {
+        var taken =
+                chosen(
+                        among(ours(), backup(1, by(OURS)), backup(2, by(STRANGER))),
+                        new RestoreTarget.Latest());
+
+        assertThat(taken.manifest().revision()).isEqualTo(100);
+    }
+
+    @Test
+    void namesTheKeyThatNobodyVouchesFor() throws Exception {
+        var refusal =
+                refusal(
+                        among(new TrustedSigners.None(), backup(1, by(STRANGER))),
+                        new RestoreTarget.Latest());
+
+        assertThat(refusal.failure()).isEqualTo(Failure.WRONG_KEY);
+        assertThat(refusal.remedy()).contains("--trust " + STRANGER.verifyingKey().fingerprint());
+    }
+
+    @Test
+    void takesWhatAPersonVouchesFor() throws Exception {
+        var trust = new TrustedSigners.Fingerprint(STRANGER.verifyingKey().fingerprint());
+
+        var taken = chosen(among(trust, backup(1, by(STRANGER))), new RestoreTarget.Latest());
+
+        assertThat(taken.manifest().revision()).isEqualTo(100);
+    }
+
+    @Test
+    void refusesWhatNobodySignedWhateverIsVouchedFor() throws Exception {
+        var unsigned = backup(1, new SignatureStatus.Unsigned());
+
+        for (var trust : List.of(ours(), new TrustedSigners.Fingerprint("SHA256:x"))) {
+            assertThat(refusal(among(trust, unsigned), new RestoreTarget.Latest()).failure())
+                    .isEqualTo(Failure.MISMATCH);
+        }
+    }
+
+    @Test
+    void refusesAForgedSignatureByItsReason() throws Exception {
+        var forged = backup(1, new SignatureStatus.Forged("the content was changed"));
+
+        var refusal =
+                refusal(among(ours(), forged), new RestoreTarget.Snapshot(forged.id().toString()));
+
+        assertThat(refusal.failure()).isEqualTo(Failure.MISMATCH);
+        assertThat(refusal.problem()).contains("the content was changed");
+    }
+
+    /// Whoever can write to the store can sign a manifest anew, and wants to be trusted.
+    @Test
+    void offersTheNewestGoodBackupInsteadOfOneThatIsNotOurs() throws Exception {
+        var good = backup(1, by(OURS));
+        for (var signing :
+                List.of(
+                        by(STRANGER),
+                        new SignatureStatus.Unsigned(),
+                        new SignatureStatus.Forged("changed"))) {
+            var planted = backup(2, signing);
+            var target = new RestoreTarget.Snapshot(planted.id().toString());
+
+            assertThat(refusal(among(ours(), good, planted), target).remedy())
+                    .endsWith("--to-snapshot " + good.id());
+            assertThat(refusal(among(ours(), planted), target).remedy())
+                    .isEqualTo("quorate backup list -c dev");
+        }
+    }
+
+    @Test
+    void saysThatThereIsNothingToRestore() throws Exception {
+        assertThat(refusal(among(ours()), new RestoreTarget.Latest()).failure())
+                .isEqualTo(Failure.TARGET_UNREACHABLE);
+    }
+}

@@ -1,0 +1,316 @@
+package dev.quorate.restore.plan;
+
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.VerificationRecord;
+import dev.quorate.backup.format.ContentDigest;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.SignatureStatus;
+import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.log.segment.ActiveSegment;
+import dev.quorate.backup.log.segment.HashKvSample;
+import dev.quorate.backup.log.segment.LeaseGrant;
+import dev.quorate.backup.log.segment.LogPosition;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.etcd.WatchClient.AuthState;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.spec.value.StoreAddress;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/// A store with snapshots and segments that a test puts there. Revision r is made between nine and
+/// ten seconds times r after noon; it puts `key-r`, unless it is told to delete something.
+public final class Shelf implements AutoCloseable {
+    public static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
+    public static final Instant NOON = Instant.parse("2026-01-01T12:00:00Z");
+
+    public final SigningKey key = SigningKey.create();
+    private final Path root;
+    private final BackupStore store;
+    private final List<Backup> backups = new ArrayList<>();
+    private final Map<Long, String> deletions = new HashMap<>();
+    private final Map<LineageId, LogPosition> ends = new HashMap<>();
+    private AuthState auth = new AuthState(false, 1);
+    private Instant lookedAt = Instant.MAX;
+
+    public Shelf(Path root) throws IOException {
+        this.root = root;
+        this.store =
+                Stores.openOrCreate(
+                        new StoreAddress.Directory(root.resolve("store")), StoreSettings.DEFAULT);
+    }
+
+    /// When a revision has been received.
+    public static Instant received(long revision) {
+        return NOON.plusSeconds(10 * revision);
+    }
+
+    /// Snapshots at 10 and 50, every change from 10 to 60.
+    void archived() throws Exception {
+        base(10);
+        segment(11, 30);
+        segment(31, 45);
+        segment(46, 60);
+        base(LINEAGE, 50, 40);
+    }
+
+    /// Snapshots at 10 and 40, changes from 10 to 20 and from 40 to 50, compacted up to 35.
+    void withAGap() throws Exception {
+        base(10);
+        segment(11, 20);
+        base(LINEAGE, 40, 35);
+        segment(41, 50);
+    }
+
+    /// From now on authentication is on, and users and roles are of this revision.
+    void users(long revision) {
+        auth = new AuthState(true, revision);
+    }
+
+    /// From now on changes may have been made at any time since then: the archiver was away.
+    void awaySince(Instant time) {
+        lookedAt = time;
+    }
+
+    /// From now on no member tells of users and roles.
+    void usersUntold() {
+        auth = AuthState.UNKNOWN;
+    }
+
+    Manifest manifest(LineageId lineage, long revision, long compactRevision, Instant taken) {
+        return manifest(lineage, revision, compactRevision, taken, 100, List.of());
+    }
+
+    private Manifest manifest(
+            LineageId lineage,
+            long revision,
+            long compactRevision,
+            Instant taken,
+            long bytes,
+            List<String> suspicions) {
+        var digest = new ContentDigest("0".repeat(64), bytes);
+        return new Manifest(
+                "dev",
+                "uid",
+                lineage,
+                lineage.clusterId(),
+                "3.6.16",
+                "3.6.0",
+                new Manifest.Source("dev-1", new MemberId(1), revision),
+                revision,
+                compactRevision,
+                10,
+                42,
+                digest,
+                digest,
+                Optional.empty(),
+                new Manifest.Auth(auth.enabled(), auth.revision()),
+                "test",
+                taken,
+                taken,
+                suspicions);
+    }
+
+    public Backup base(LineageId lineage, long revision, long compactRevision) {
+        return base(manifest(lineage, revision, compactRevision, received(revision)));
+    }
+
+    Backup base(Manifest manifest) {
+        return base(manifest, Optional.empty());
+    }
+
+    private Backup base(Manifest manifest, Optional<VerificationRecord> proof) {
+        var backup =
+                new Backup(manifest, new SignatureStatus.Signed(key.verifyingKey()), proof, false);
+        backups.add(backup);
+        return backup;
+    }
+
+    /// One that no disk has room for.
+    public Backup tooLarge(long revision) {
+        return sized(revision, 1L << 50);
+    }
+
+    public Backup sized(long revision, long bytes) {
+        return base(manifest(LINEAGE, revision, -1, received(revision), bytes, List.of()));
+    }
+
+    /// One that nobody restores unasked.
+    void suspectBase(LineageId lineage, long revision) {
+        base(manifest(lineage, revision, -1, received(revision), 100, List.of("It is empty.")));
+    }
+
+    /// One that was held against what members answered.
+    public Backup provenBase(long revision) {
+        var manifest = manifest(LINEAGE, revision, -1, received(revision));
+        return base(
+                manifest,
+                Optional.of(
+                        new VerificationRecord(
+                                manifest.id(),
+                                LINEAGE,
+                                manifest.stored(),
+                                VerificationLevel.HASHKV,
+                                Optional.empty(),
+                                "test",
+                                received(revision))));
+    }
+
+    public Backup base(long revision) {
+        return base(LINEAGE, revision, -1);
+    }
+
+    void add(Backup backup) {
+        backups.add(backup);
+    }
+
+    /// The revision that is archived later on deletes this key.
+    public void deletes(long revision, String name) {
+        deletions.put(revision, name);
+    }
+
+    /// Archives revisions in one segment. It goes on from the one before where that ends right
+    /// before it, else a chain starts here.
+    public void segment(LineageId lineage, long first, long last, HashKvSample... marks)
+            throws IOException, InterruptedException {
+        var end = ends.get(lineage);
+        var start =
+                end != null && end.revision() == first - 1
+                        ? end
+                        : LogPosition.start(lineage, first - 1);
+        try (var tail = ActiveSegment.open(root.resolve("tail"), start)) {
+            for (long revision = first; revision <= last; revision++) {
+                tail.begin(revision);
+                var deleted = deletions.get(revision);
+                tail.event(
+                        deleted != null,
+                        deleted == null
+                                ? put("key-" + revision, revision)
+                                : encoded(deleted, revision));
+                var before = received(revision).minusSeconds(1);
+                tail.end(lookedAt.isBefore(before) ? lookedAt : before, received(revision));
+            }
+            tail.lease(new LeaseGrant(7, OptionalLong.of(90), received(last)));
+            var sealed = tail.seal(root, new ActiveSegment.Surroundings(auth, List.of(marks)), key);
+            log().publish(sealed);
+            ends.put(lineage, tail.position());
+        }
+    }
+
+    public void segment(long first, long last) throws IOException, InterruptedException {
+        segment(LINEAGE, first, last);
+    }
+
+    /// Changes a byte in the body of the segment that begins with a revision; its footer stays
+    /// good.
+    public void rot(long first) throws IOException {
+        var segment =
+                log().catalogue().segments().stream()
+                        .filter(entry -> entry.first() == first)
+                        .findFirst()
+                        .orElseThrow();
+        var file = directory().resolve(segment.key().text());
+        var bytes = Files.readAllBytes(file);
+        bytes[120] ^= 1;
+        Files.delete(file);
+        Files.write(file, bytes);
+    }
+
+    /// A put of a key that had not been there.
+    static byte[] put(String name, long revision) {
+        var encoded = new ByteArrayOutputStream();
+        encoded.writeBytes(field(0x0a, name));
+        number(encoded, 0x10, revision);
+        number(encoded, 0x18, revision);
+        number(encoded, 0x20, 1);
+        encoded.writeBytes(field(0x2a, "value"));
+        return encoded.toByteArray();
+    }
+
+    /// What a watch tells of a deletion.
+    static byte[] encoded(String name, long revision) {
+        var encoded = new ByteArrayOutputStream();
+        encoded.writeBytes(field(0x0a, name));
+        number(encoded, 0x18, revision);
+        return encoded.toByteArray();
+    }
+
+    private static byte[] field(int tag, String text) {
+        var encoded = new ByteArrayOutputStream();
+        var bytes = text.getBytes(StandardCharsets.UTF_8);
+        number(encoded, tag, bytes.length);
+        encoded.writeBytes(bytes);
+        return encoded.toByteArray();
+    }
+
+    private static void number(ByteArrayOutputStream encoded, int tag, long value) {
+        encoded.write(tag);
+        long rest = value;
+        for (; rest > 0x7F; rest >>>= 7) {
+            encoded.write((int) (rest & 0x7F) | 0x80);
+        }
+        encoded.write((int) rest);
+    }
+
+    public BackupRepository backups() {
+        return BackupRepository.open(store, "dev");
+    }
+
+    public ChangeLog log() {
+        return ChangeLog.open(store, "dev", key.verifyingKey());
+    }
+
+    public Path directory() {
+        return root.resolve("store");
+    }
+
+    public ScratchDirectory scratch() throws IOException {
+        return ScratchDirectory.at(root.resolve("scratch"));
+    }
+
+    public RestorableCatalog holdings() throws IOException {
+        return new RestorableCatalog(
+                new Catalog("dev", backups, List.of(), List.of()),
+                log().catalogue(),
+                Optional.of(key.verifyingKey()));
+    }
+
+    LogSearch search(LogCatalog catalogue) {
+        return new LogSearch((lineage, after) -> log().read(catalogue, lineage, after, scratch()));
+    }
+
+    /// A chooser that finds no deletion in any snapshot.
+    RestorePointResolver chooser(Optional<LiveRevision> live) throws IOException {
+        return chooser(live, (_, _) -> List.of());
+    }
+
+    RestorePointResolver chooser(Optional<LiveRevision> live, SnapshotHistorySearch bases)
+            throws IOException {
+        var holdings = holdings();
+        return new RestorePointResolver(holdings, search(holdings.log()), bases, live);
+    }
+
+    @Override
+    public void close() {
+        store.close();
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.quorate.restore.prove;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,79 @@
+package dev.quorate.restore.rebuild;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.OperatorException;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.log.segment.HashKvSample;
+import dev.quorate.backup.snapshot.mvcc.HashKv;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.restore.plan.Shelf;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Whose word counts when members of the source had different data.
+class HashKvComparisonTest {
+    private static final int OURS = 7;
+
+    @TempDir private Path root;
+
+    private static HashKvSample same(long member, long revision) {
+        return new HashKvSample(new MemberId(member), revision, -1, OURS, Instant.EPOCH);
+    }
+
+    private static HashKvSample other(long member, long revision) {
+        return new HashKvSample(new MemberId(member), revision, -1, OURS + 1, Instant.EPOCH);
+    }
+
+    private Manifest base() throws IOException {
+        try (var shelf = new Shelf(root)) {
+            return shelf.base(300).manifest();
+        }
+    }
+
+    private static HashKvComparison of(HashKvSample... marks) throws Exception {
+        return HashKvComparison.of(
+                Stream.of(marks)
+                        .collect(
+                                Collectors.groupingBy(
+                                        HashKvSample::revision, TreeMap::new, Collectors.toList())),
+                (revision, compact) -> new HashKv.Hash(revision, compact, OURS, OURS));
+    }
+
+    @Test
+    void ofThoseWhoWereAskedTogetherOneThatAgreesIsEnough() throws Exception {
+        for (var told : List.of(of(other(1, 500), same(2, 500)), of(same(2, 500), other(1, 500)))) {
+            assertThat(told.agreed()).contains(same(2, 500));
+            assertThat(told.refusal(base())).isEmpty();
+        }
+    }
+
+    /// The other follower was away then. Whose data went astray since, nobody can say.
+    @Test
+    void oneThatWasAskedAloneIsBelievedAndTheMomentBeforeIsOffered() throws Exception {
+        var told = of(same(1, 400), same(2, 400), other(1, 500), other(1, 600));
+
+        assertThat(told.refusal(base()))
+                .hasValueSatisfying(refusal -> {
+                    assertThat(refusal.problem()).contains("at revision 600");
+                    assertThat(refusal.remedy())
+                            .endsWith("--to-revision " + Shelf.LINEAGE + "@400");
+                });
+    }
+
+    @Test
+    void whereNobodyEverAgreedNoMomentOfItIsOffered() throws Exception {
+        assertThat(of(other(1, 400), other(2, 500)).refusal(base()))
+                .map(OperatorException::remedy)
+                .hasValueSatisfying(remedy -> assertThat(remedy).contains("quorate backup list"));
+    }
+}

@@ -1,0 +1,177 @@
+package dev.quorate.restore.rebuild;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import dev.quorate.OperatorException;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.restore.plan.RestoreChain;
+import dev.quorate.restore.plan.Shelf;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/// A segment in the middle has rotted, and only its body tells: so the way to each revision behind
+/// it is chosen over it, from the snapshot that most is proven of.
+class StagedChangesTest {
+    @TempDir private Path root;
+    private final List<String> notes = new ArrayList<>();
+    private Shelf shelf;
+    private BackupStore store;
+
+    @BeforeEach
+    void rot() throws Exception {
+        shelf = new Shelf(root);
+        store = Stores.open(new StoreAddress.Directory(shelf.directory()));
+        shelf.provenBase(400);
+        shelf.segment(401, 499);
+        shelf.segment(500, 510);
+        shelf.segment(511, 1000);
+        shelf.rot(500);
+    }
+
+    @AfterEach
+    void close() {
+        store.close();
+        shelf.close();
+    }
+
+    private RestoreSource archive() throws Exception {
+        var holdings = shelf.holdings();
+        return new RestoreSource(
+                BackupRepository.open(store, "dev"),
+                shelf.log(),
+                holdings.log(),
+                Optional.of(holdings));
+    }
+
+    /// @return the way that was taken
+    private RestoreChain fetch(RestoreSource archive, long revision) throws Exception {
+        var chosen = shelf.holdings().route(Shelf.LINEAGE, revision).orElseThrow();
+        assertThat(chosen.base().manifest().revision()).isEqualTo(400);
+        var changes =
+                StagedChanges.fetch(
+                        archive, chosen, root.resolve("spool"), shelf.scratch(), listener());
+        changes.spool().ifPresent(EventSpool::close);
+        return changes.route();
+    }
+
+    private TransferListener listener() {
+        return new TransferListener() {
+            @Override
+            public void begun(String what, long bytes) {}
+
+            @Override
+            public void moved(long bytes) {}
+
+            @Override
+            public void note(String line) {
+                notes.add(line);
+            }
+        };
+    }
+
+    @Test
+    void aLaterSnapshotLeadsToWhatIsBehindADamagedSegment() throws Exception {
+        var later = shelf.base(800);
+
+        var taken = fetch(archive(), 900);
+
+        assertThat(taken.base()).isEqualTo(later);
+        assertThat(taken.revision()).isEqualTo(900);
+        assertThat(notes)
+                .singleElement()
+                .satisfies(note ->
+                        assertThat(note)
+                                .contains("is corrupt", "another way", later.id().toString()));
+    }
+
+    @Test
+    void aRevisionBehindADamagedSegmentIsCutOutOfALaterSnapshot() throws Exception {
+        shelf.provenBase(800);
+
+        assertThat(fetch(archive(), 700).truncates()).isTrue();
+        assertThat(fetch(archive(), 505).truncates()).isTrue();
+    }
+
+    @Test
+    void whereNoOtherWayLeadsTheLastRevisionBeforeTheDamageIsNamed() throws Exception {
+        refuses(archive());
+    }
+
+    /// The shelf has manifests, and no data.
+    @Test
+    void whereASnapshotIsDamagedAnotherLeadsToTheSameRevision() throws Exception {
+        shelf.base(450);
+        var chosen = shelf.holdings().route(Shelf.LINEAGE, 460).orElseThrow();
+        assertThat(chosen.base().manifest().revision()).isEqualTo(400);
+
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(() ->
+                        StagedInputs.fetch(archive(), chosen, shelf.scratch(), listener()).close())
+                .satisfies(refusal -> assertThat(refusal.problem()).contains("-450"));
+        assertThat(notes)
+                .singleElement()
+                .satisfies(note -> assertThat(note).contains("-400", "another way", "-450"));
+    }
+
+    @Test
+    void whereTheOtherWayIsDamagedAsWellThatIsSaid() throws Exception {
+        shelf.provenBase(800);
+        var chosen = shelf.holdings().route(Shelf.LINEAGE, 900).orElseThrow();
+
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(() ->
+                        StagedInputs.fetch(archive(), chosen, shelf.scratch(), listener()).close())
+                .satisfies(refusal ->
+                        assertThat(refusal.remedy())
+                                .endsWith("--to-revision " + Shelf.LINEAGE + "@499"));
+    }
+
+    /// A member has its data already.
+    @Test
+    void whoMustGoTheChosenWayGoesNoOther() throws Exception {
+        shelf.base(800);
+
+        refuses(archive().withoutOthers());
+    }
+
+    /// Else members of one cluster would have other leases than the first.
+    @Test
+    void whoGoesOnTakesTheLeasesThatWereFoundBefore() throws Exception {
+        var found = Optional.of(new ArchivedLeases(Map.of(7L, 60L), Set.of(7L)));
+        var chosen = shelf.holdings().route(Shelf.LINEAGE, 450).orElseThrow();
+
+        var changes =
+                StagedChanges.fetch(
+                        archive().goneOnWith(found),
+                        chosen,
+                        root.resolve("spool"),
+                        shelf.scratch(),
+                        listener());
+        changes.spool().ifPresent(EventSpool::close);
+
+        assertThat(changes.leases()).isEqualTo(found.get());
+    }
+
+    private void refuses(RestoreSource archive) {
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(() -> fetch(archive, 900))
+                .satisfies(refusal ->
+                        assertThat(refusal.remedy())
+                                .endsWith("--to-revision " + Shelf.LINEAGE + "@499"));
+    }
+}

@@ -1,0 +1,137 @@
+package dev.quorate.restore.verify;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.backup.inspect.KeyScope;
+import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
+import dev.quorate.backup.snapshot.rebuild.Rebuild;
+import dev.quorate.manager.etcd.grpc.KeyValueClient.Held;
+import dev.quorate.restore.keys.BackupKeys;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.Consumer;
+
+/// Whether anything is missed that a restored cluster serves otherwise than it is kept.
+class KeyVerifierTest {
+    private static final long REVISION = 1020;
+
+    @TempDir private Path root;
+    private final List<Held> served = new ArrayList<>();
+    private SnapshotFile base;
+    private BackupKeys kept;
+
+    private record Living(List<Held> keys) implements KeyVerifier.Served {
+        @Override
+        public Optional<Held> find(byte[] key) {
+            return keys.stream().filter(held -> Arrays.equals(held.key(), key)).findFirst();
+        }
+
+        @Override
+        public void forEach(long revision, Consumer<Held> consumer) {
+            assertThat(revision).isEqualTo(REVISION);
+            keys.forEach(consumer);
+        }
+    }
+
+    @BeforeEach
+    void serveWhatIsKeptInAnotherOrder() throws Exception {
+        var source = new SmallEtcd(new Random(1));
+        for (int i = 0; i < 20; i++) {
+            source.write(Instant.EPOCH, "value " + i);
+        }
+        base = SnapshotFile.open(Files.write(root.resolve("db"), source.snapshot()));
+        kept = new BackupKeys(Rebuild.from(base), KeyScope.all());
+        kept.forEach(key ->
+                served.addFirst(
+                        new Held(
+                                key.key(),
+                                key.value(),
+                                key.createRevision(),
+                                key.modRevision(),
+                                key.version(),
+                                key.lease())));
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        base.close();
+    }
+
+    private KeyVerifier.Comparison compare() throws Exception {
+        return new KeyVerifier(kept, new Living(served), REVISION).compare();
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    @Test
+    void findsNothingWhereAllIsServedAsItIsKept() throws Exception {
+        var found = compare();
+
+        assertThat(found.problem()).isEmpty();
+        assertThat(found.keys()).isEqualTo(served.size()).isGreaterThan(1);
+    }
+
+    @Test
+    void findsAKeyOfWhichAnythingIsAnother() throws Exception {
+        var right = served.getFirst();
+        var key = right.key();
+        var value = right.value();
+        long created = right.createRevision();
+        long changed = right.modRevision();
+        long version = right.version();
+        long lease = right.lease();
+
+        for (var other :
+                List.of(
+                        new Held(bytes("nobody's"), value, created, changed, version, lease),
+                        new Held(key, bytes("another"), created, changed, version, lease),
+                        new Held(key, value, created + 1, changed, version, lease),
+                        new Held(key, value, created, changed + 1, version, lease),
+                        new Held(key, value, created, changed, version + 1, lease),
+                        new Held(key, value, created, changed, version, lease + 1))) {
+            served.set(0, other);
+
+            var found = compare();
+
+            assertThat(found.problem()).as(other.toString()).isPresent();
+            assertThat(found.differing()).isEqualTo(KeyText.of(key));
+        }
+    }
+
+    @Test
+    void findsAKeyThatIsMissing() throws Exception {
+        var missing = served.removeFirst();
+
+        var found = compare();
+
+        assertThat(found.problem()).isPresent();
+        assertThat(found.differing()).isEqualTo(KeyText.of(missing.key()));
+    }
+
+    @Test
+    void findsAKeyThatNobodyKept() throws Exception {
+        served.add(new Held(bytes("nobody's"), bytes("value"), 7, 7, 1, 0));
+
+        var found = compare();
+
+        assertThat(found.problem()).isPresent();
+        assertThat(found.differing()).contains("nobody kept");
+    }
+}

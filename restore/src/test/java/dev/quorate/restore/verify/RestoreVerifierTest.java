@@ -1,0 +1,190 @@
+package dev.quorate.restore.verify;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.snapshot.SnapshotReport;
+import dev.quorate.backup.snapshot.SnapshotState;
+import dev.quorate.backup.snapshot.rebuild.RebuildResult;
+import dev.quorate.manager.control.Clock;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EndpointProbe;
+import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.etcd.MemberHash;
+import dev.quorate.manager.etcd.MemberList;
+import dev.quorate.manager.etcd.MemberList.EtcdMember;
+import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.local.PortPair;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.file.StateDirectory;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+
+class RestoreVerifierTest {
+    private static final String SOURCE = "00000000000000c1";
+    private static final long KEYS = 10;
+    private static final String OLD = "3.4.23";
+
+    @TempDir private Path root;
+
+    /// A cluster's only member. It gives no hash but its newest, and a lease has run out since it
+    /// began at revision 40.
+    private record Moved(HostSpec host) implements Etcd {
+        private static final long CLUSTER = 0xc2;
+        private static final long TERM = 2;
+        private static final long REVISION = 41;
+        private static final MemberId MEMBER = new MemberId(7);
+
+        @Override
+        public EndpointProbe probe(Endpoint endpoint, Duration deadline) {
+            var status =
+                    new EndpointProbe.Status(
+                            CLUSTER,
+                            MEMBER,
+                            Optional.of(MEMBER),
+                            false,
+                            TERM,
+                            REVISION,
+                            REVISION,
+                            REVISION,
+                            OLD,
+                            "",
+                            4096,
+                            4096,
+                            List.of());
+            return new EndpointProbe(Optional.of(status), true, true, List.of(), "");
+        }
+
+        @Override
+        public MemberList members(Endpoint endpoint, boolean barrier, Duration deadline) {
+            var member =
+                    new EtcdMember(
+                            MEMBER,
+                            "again-1",
+                            List.of(host.peerUrl()),
+                            List.of(host.clientUrl()),
+                            false);
+            return new MemberList(CLUSTER, MEMBER, TERM, barrier, List.of(member));
+        }
+
+        @Override
+        public MemberHash hash(Endpoint endpoint, long revision, Duration deadline) {
+            assertThat(revision).isZero();
+            return new MemberHash(MEMBER, REVISION, REVISION - 1, 99);
+        }
+
+        @Override
+        public ChangeOutcome change(Endpoint endpoint, MembershipChange change, Duration deadline) {
+            throw new AssertionError("nothing is changed");
+        }
+
+        @Override
+        public long snapshot(Endpoint endpoint, OutputStream sink, Duration idleDeadline) {
+            throw new AssertionError("nobody needs a snapshot");
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    private RebuildResult rebuilt(long compactRevision) {
+        return new RebuildResult(
+                root.resolve("db"), 40, -1, 42, report(compactRevision), 0, List.of());
+    }
+
+    private static SnapshotReport report(long compactRevision) {
+        var state =
+                new SnapshotState(
+                        1, 1, null, null, -1, -1, null, null, false, 1, List.of(), List.of(),
+                        List.of(), 0);
+        return new SnapshotReport(
+                4096,
+                4064,
+                4096,
+                true,
+                "0".repeat(64),
+                "0".repeat(64),
+                0,
+                40,
+                compactRevision,
+                10,
+                20,
+                KEYS,
+                42,
+                42,
+                state,
+                List.of());
+    }
+
+    private Cluster prepare(EtcdVersion version) throws IOException {
+        var spec =
+                new LocalClusterSpec((_, _) -> List.of(new PortPair(20_000, 21_000)), Set.of())
+                        .create("again", 1, version, root.resolve("data"));
+        return new ClusterRegistry(home(), InstantSource.system(), new Random(1))
+                .prepare(spec, "dev/x@40", Optional.empty());
+    }
+
+    private StateDirectory home() throws IOException {
+        return StateDirectory.open(root.resolve("home"));
+    }
+
+    private static void expectRefusal(ErrorCode code, RestoreVerifier prover, Cluster cluster) {
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(() -> prover.prove(cluster))
+                .satisfies(refusal -> assertThat(refusal.code()).isEqualTo(code));
+    }
+
+    /// A frozen machine says nothing of the data, and nobody is to give it up for that.
+    @Test
+    void aClusterThatDoesNotAnswerIsNotCalledWrong() throws Exception {
+        try (var cluster = prepare(EtcdVersion.DEFAULT)) {
+            expectRefusal(
+                    ErrorCode.ETCD_TIMEOUT, new RestoreVerifier(SOURCE, rebuilt(-1)), cluster);
+        }
+    }
+
+    @Test
+    void whereALeaseRanOutBeforeTheFirstHashEveryKeyIsCompared() throws Exception {
+        Cluster.ClusterPorts outside;
+        try (var prepared = prepare(EtcdVersion.parse(OLD))) {
+            outside =
+                    new Cluster.ClusterPorts(
+                            new Moved(prepared.spec().hosts().getFirst()),
+                            prepared.hosts(),
+                            FanOut.threads(1),
+                            Clock.of(InstantSource.system()));
+        }
+        try (var cluster = Cluster.open(home(), home().cluster("again").orElseThrow(), outside)) {
+            var same =
+                    new RestoreVerifier(
+                            SOURCE, rebuilt(40), (_, _, _) -> KEYS, (_, _, _) -> Optional.empty());
+            var other =
+                    new RestoreVerifier(
+                            SOURCE,
+                            rebuilt(40),
+                            (_, _, _) -> KEYS,
+                            (_, _, _) -> Optional.of("they differ"));
+
+            assertThat(same.prove(cluster).revision()).isEqualTo(40);
+            expectRefusal(ErrorCode.RESTORE_VERIFICATION_FAILED, other, cluster);
+        }
+    }
+}
