@@ -91,8 +91,7 @@ final class BootstrapPlanner {
                 return next.get();
             }
         }
-        return new Converged(
-                "%d voters serve, each latched to its id".formatted(placements.size()));
+        return new Converged("%1$d/%1$d members healthy".formatted(placements.size()));
     }
 
     private HostView at(Placement placement) {
@@ -123,9 +122,7 @@ final class BootstrapPlanner {
                             ErrorCode.DATA_LOST,
                             "%s on %s has served, and its data is gone: its id must not run again"
                                     .formatted(placement.member(), host),
-                            ("replace it, then run the same command again: quorate member replace"
-                                            + " %1$s -c %2$s; or, without a quorum, begin anew:"
-                                            + " quorate cluster destroy %2$s")
+                            "replace it, then run the same command again: quorate member replace %1$s -c %2$s; or, without a quorum, begin anew: quorate cluster destroy %2$s"
                                     .formatted(placement.member(), situation.spec().name())));
         }
         if (permitUsedUp(at) && !neverBegan(at)) {

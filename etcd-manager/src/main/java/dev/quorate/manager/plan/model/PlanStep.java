@@ -5,73 +5,74 @@ import dev.quorate.manager.spec.value.MemberId;
 import java.util.List;
 import java.util.Optional;
 
-/// One effect on a cluster or a host. A step never waits, and can be repeated after an
+/// A single change to a cluster or a host. A step never waits and can be repeated after an
 /// interruption.
 ///
-/// Hosts are named by their name in the specification.
+/// Hosts are identified by their name in the spec.
 public sealed interface PlanStep {
-    /// Prepares a host for one first start: certificates, and an identity record that permits an
-    /// empty data directory once.
+    /// Installs certificates and an identity record that permits one start with an empty data
+    /// directory.
     ///
-    /// @param id absent when the start itself gives the id out (a new cluster)
+    /// @param id empty in a new cluster, where etcd assigns the ID at the first start
     record PrepareHost(String host, String member, String incarnation, Optional<MemberId> id)
             implements PlanStep {}
 
-    /// Prepares a host for data that a restore places: certificates and an identity record.
+    /// Installs certificates and an identity record on a host that will receive restored data.
     record PrepareHostForRestore(String host, String member, String incarnation)
             implements PlanStep {}
 
-    /// Moves a rebuilt data directory into place.
+    /// Moves a restored data directory into place.
     record InstallRestoredData(String host, String member, String incarnation)
             implements PlanStep {}
 
-    /// Starts the member of a host through the start guard.
+    /// Starts a host's member through the start guard.
     record StartMember(String host, String member, StartMode mode) implements PlanStep {}
 
-    /// Writes down the id that etcd gave to a member: from now on an empty directory means loss.
+    /// Records the ID that etcd assigned to a member. From then on, an empty data directory means
+    /// data loss.
     record RecordMemberId(String host, String member, MemberId id, long clusterId)
             implements PlanStep {}
 
     record StopMember(String host, String member) implements PlanStep {}
 
-    /// Adds a member without a vote.
+    /// Adds a non-voting member.
     record AddLearner(String host, String member, String peerUrl) implements PlanStep {}
 
-    /// Gives a learner that has caught up its vote.
+    /// Promotes a learner that has caught up.
     record PromoteLearner(MemberId id, String member) implements PlanStep {}
 
     record RemoveMember(MemberId id, String member) implements PlanStep {}
 
     record MoveLeader(MemberId from, MemberId to, String member) implements PlanStep {}
 
-    /// Renames a member's data and record aside; nothing is deleted.
+    /// Moves a member's data and identity record into quarantine. Nothing is deleted.
     record QuarantineData(String host, String member, String reason) implements PlanStep {}
 
-    /// How etcd is told to look at the rest of the cluster.
+    /// Determines how a starting member finds the rest of the cluster.
     sealed interface StartMode {
-        /// The first start of a new cluster: only here is `--initial-cluster-state=new` written.
+        /// The first start in a new cluster. No other mode sets `--initial-cluster-state=new`.
         record Bootstrap(String incarnation, List<Peer> peers) implements StartMode {
             public Bootstrap {
                 peers = List.copyOf(peers);
             }
         }
 
-        /// The first start of a learner; the peers are the member list of this moment, since etcd
-        /// refuses any other (`membership/cluster.go`, ValidateClusterAndAssignIDs).
+        /// The first start of a learner. The peers must match the current member list, or etcd
+        /// refuses to start (`membership/cluster.go`, ValidateClusterAndAssignIDs).
         record Join(List<Peer> peers) implements StartMode {
             public Join {
                 peers = List.copyOf(peers);
             }
         }
 
-        /// A start on the member's own data, which knows the rest.
+        /// A start from the member's existing data, which contains the member list.
         record Resume() implements StartMode {}
     }
 
-    /// A name and peer URL of `--initial-cluster`.
+    /// One entry of `--initial-cluster`.
     record Peer(String member, String peerUrl) {}
 
-    /// The change of the member list or of leadership that this step is; others change none.
+    /// Returns whether this step changes the member list.
     default boolean changesMembership() {
         return switch (this) {
             case AddLearner _, PromoteLearner _, RemoveMember _ -> true;
@@ -87,24 +88,50 @@ public sealed interface PlanStep {
         };
     }
 
-    /// The step in a few words, for plans, progress and history.
+    /// Describes the step in the imperative, for plans, errors and the history: `start prod-2 on
+    /// h2`.
     default String summary() {
         return switch (this) {
-            case PrepareHost step -> "permit %s on %s".formatted(step.member(), step.host());
+            case PrepareHost step ->
+                    "prepare host %2$s for %1$s".formatted(step.member(), step.host());
             case PrepareHostForRestore step ->
-                    "permit %s on %s for restored data".formatted(step.member(), step.host());
+                    "prepare host %2$s for the restored data of %1$s"
+                            .formatted(step.member(), step.host());
             case InstallRestoredData step ->
-                    "place the rebuilt data of %s on %s".formatted(step.member(), step.host());
+                    "install the restored data of %s on %s".formatted(step.member(), step.host());
             case StartMember step -> "start %s on %s".formatted(step.member(), step.host());
-            case RecordMemberId step -> "latch %s as member %s".formatted(step.member(), step.id());
+            case RecordMemberId step ->
+                    "record the member ID of %s (%s)".formatted(step.member(), step.id());
             case StopMember step -> "stop %s on %s".formatted(step.member(), step.host());
             case AddLearner step ->
                     "add %s on %s as a learner".formatted(step.member(), step.host());
-            case PromoteLearner step -> "give %s its vote".formatted(step.member());
-            case RemoveMember step -> "remove %s (%s)".formatted(step.member(), step.id());
-            case MoveLeader step -> "move the leadership to %s".formatted(step.member());
+            case PromoteLearner step -> "promote %s to voter".formatted(step.member());
+            case RemoveMember step -> "remove %s (ID %s)".formatted(step.member(), step.id());
+            case MoveLeader step -> "transfer leadership to %s".formatted(step.member());
             case QuarantineData step ->
-                    "set the data of %s on %s aside".formatted(step.member(), step.host());
+                    "quarantine the data of %s on %s".formatted(step.member(), step.host());
+        };
+    }
+
+    /// Describes the step after it has succeeded, as a line of output: `Started prod-2`.
+    default String completed() {
+        return switch (this) {
+            case PrepareHost step ->
+                    "Prepared host %s for %s".formatted(step.host(), step.member());
+            case PrepareHostForRestore step ->
+                    "Prepared host %s for %s".formatted(step.host(), step.member());
+            case InstallRestoredData step -> "Installed the restored data of " + step.member();
+            case StartMember step -> "Started " + step.member();
+            case RecordMemberId step ->
+                    "Member %s is healthy (ID %s)".formatted(step.member(), step.id());
+            case StopMember step -> "Stopped " + step.member();
+            case AddLearner step ->
+                    "Added %s as a learner on host %s".formatted(step.member(), step.host());
+            case PromoteLearner step -> "Promoted %s to voter".formatted(step.member());
+            case RemoveMember step -> "Removed %s (ID %s)".formatted(step.member(), step.id());
+            case MoveLeader step -> "Transferred leadership to " + step.member();
+            case QuarantineData step ->
+                    "Quarantined the data of %s on host %s".formatted(step.member(), step.host());
         };
     }
 }
