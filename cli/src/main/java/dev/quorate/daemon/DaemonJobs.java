@@ -1,5 +1,6 @@
 package dev.quorate.daemon;
 
+import dev.quorate.app.certs.CertificateRenewer;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.manager.control.Cluster;

@@ -2,6 +2,7 @@ package dev.quorate.daemon;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.app.certs.CertificateRenewer;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.ClusterRecord.State;

@@ -1,7 +1,6 @@
 package dev.quorate.app.certs;
 
 import dev.quorate.certs.CertificateStatus;
-import dev.quorate.daemon.CertificateRenewer;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.LockManager.Role;

@@ -1,4 +1,4 @@
-package dev.quorate.daemon;
+package dev.quorate.app.certs;
 
 import dev.quorate.OperatorException;
 import dev.quorate.manager.control.Cluster;
