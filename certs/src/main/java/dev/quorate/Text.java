@@ -32,6 +32,11 @@ public final class Text {
         return count + " " + (count == 1 ? singular : plural);
     }
 
+    /// Returns a number with thousands separators, such as `1,590`.
+    public static String number(long number) {
+        return String.format(Locale.ROOT, "%,d", number);
+    }
+
     /// Returns a timeout or interval, such as `250ms`, `90s` as `1m30s`, or `10m`.
     public static String duration(Duration duration) {
         var millis = duration.toMillis();
@@ -39,7 +44,7 @@ public final class Text {
             return millis + "ms";
         }
         return millis > 0 && millis < 10_000 && millis % 1000 != 0
-                ? millis / 100 / 10.0 + "s"
+                ? Math.floorDiv(millis, 100) / 10.0 + "s"
                 : age(duration);
     }
 

@@ -3,6 +3,7 @@ package dev.quorate.daemon;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.jobs.DaemonJobs;
 import dev.quorate.backup.archiver.ArchiveSettings;
 import dev.quorate.backup.archiver.Archiver;
 import dev.quorate.backup.archiver.ClusterArchiver;

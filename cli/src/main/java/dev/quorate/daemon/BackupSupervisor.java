@@ -1,5 +1,6 @@
 package dev.quorate.daemon;
 
+import dev.quorate.app.jobs.DaemonJobs;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.daemon.metrics.StoreProbeResult;

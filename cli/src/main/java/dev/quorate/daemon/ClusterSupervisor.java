@@ -1,6 +1,7 @@
 package dev.quorate.daemon;
 
 import dev.quorate.OperatorException;
+import dev.quorate.app.jobs.DaemonJobs;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;

@@ -2,6 +2,7 @@ package dev.quorate.daemon;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.app.jobs.DaemonJobs;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.LockManager.HeldLock;

@@ -2,6 +2,7 @@ package dev.quorate.daemon;
 
 import dev.quorate.OperatorException;
 import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.jobs.DaemonJobs;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.schedule.JobRun;
 import dev.quorate.backup.schedule.JobType;

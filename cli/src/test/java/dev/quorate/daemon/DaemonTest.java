@@ -2,6 +2,7 @@ package dev.quorate.daemon;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.app.jobs.DaemonJobs;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.local.LocalClusterSpec;

@@ -1,5 +1,6 @@
 package dev.quorate.daemon;
 
+import dev.quorate.app.jobs.DaemonJobs;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.schedule.Job.Outcome;
 import dev.quorate.backup.schedule.JobType;

@@ -3,6 +3,7 @@ package dev.quorate.daemon;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.jobs.DaemonJobs;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.LogCatalog.Entry;

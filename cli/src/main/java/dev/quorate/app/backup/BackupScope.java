@@ -4,7 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
-import dev.quorate.app.status.LastBackup;
+import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -18,9 +18,6 @@ import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.verify.HighWatermark;
 import dev.quorate.certs.VerifyingKey;
-import dev.quorate.cli.command.Terminal;
-import dev.quorate.cli.option.ClusterOption;
-import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
@@ -30,7 +27,7 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.file.StateDirectory;
 
-import picocli.CommandLine;
+import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -55,24 +52,20 @@ public record BackupScope(
         AgeIdentities identities)
         implements AutoCloseable {
     /// For commands that change something: the cluster must be known.
-    public static BackupScope required(
-            AppContext app, ClusterOption option, StoreOptions store, CommandLine commandLine)
+    public static BackupScope required(AppContext app, String name, Optional<StoreAddress> store)
             throws IOException {
-        return at(app.stateDirectory(), app.open(option.required()), store.address(commandLine));
+        return at(app.stateDirectory(), app.open(name), store);
     }
 
     /// For commands that read.
     public static BackupScope named(
-            AppContext app, ClusterOption option, StoreOptions store, CommandLine commandLine)
+            AppContext app, @Nullable String name, Optional<StoreAddress> store)
             throws IOException {
         var home = app.stateDirectory();
-        if (option.name == null || home.cluster(label(option.name)).isPresent()) {
-            return at(
-                    home,
-                    app.clusters().withBackups(app.open(option.name)),
-                    store.address(commandLine));
+        if (name == null || home.cluster(label(name)).isPresent()) {
+            return at(home, app.clusters().withBackups(app.open(name)), store);
         }
-        return stored(home, option.name, store.address(commandLine));
+        return stored(home, name, store);
     }
 
     /// What a cluster's own specification says, or the home's store.
@@ -246,9 +239,9 @@ public record BackupScope(
     }
 
     /// Says whose key is trusted when that is only the store's word.
-    public void tellTrust(Terminal terminal) {
+    public void tellTrust(ProgressListener progress) {
         if (cluster.isEmpty()) {
-            terminal.note(
+            progress.note(
                     "Cluster %s is not known here; its store names the signer %s"
                             .formatted(
                                     name(),

@@ -3,6 +3,7 @@ package dev.quorate.app.backup;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.retention.RetentionPolicy;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
@@ -11,6 +12,8 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.file.StateDirectory;
 
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 
 /// The store that a cluster's specification names, or the home's own.
 public record ClusterStore(StoreAddress address, BackupStore store, BackupRepository backups)
@@ -39,6 +42,28 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
     /// The log of changes.
     public ChangeLog log(Cluster cluster) throws IOException {
         return ChangeLog.of(store, cluster);
+    }
+
+    /// Returns the command-line options that select a store.
+    public static List<String> arguments(StoreAddress address) {
+        var arguments = new ArrayList<>(List.of("--store", address.toString()));
+        if (address instanceof StoreAddress.S3(_, _, var s3)) {
+            s3.endpoint()
+                    .ifPresent(url -> arguments.addAll(List.of("--s3-endpoint", url.toString())));
+            s3.region().ifPresent(region -> arguments.addAll(List.of("--s3-region", region)));
+            if (s3.pathStyle()) {
+                arguments.add("--s3-path-style");
+            }
+            s3.caFile().ifPresent(file -> arguments.addAll(List.of("--s3-ca", file.toString())));
+        }
+        return arguments;
+    }
+
+    /// Returns the retention policy in the cluster's spec.
+    public static RetentionPolicy retention(Cluster cluster) throws IOException {
+        var settings = cluster.spec().backup().retention();
+        return new RetentionPolicy(
+                settings.keep(), settings.window(), settings.daily(), settings.weekly());
     }
 
     @Override

@@ -15,7 +15,6 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
-import dev.quorate.cli.backup.KeyEventView;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.control.OperationListener;
@@ -215,7 +214,7 @@ final class DrillJob implements Job {
                     "passed: revision %d, %s keys equal, recovery time %s"
                             .formatted(
                                     drill.revision(),
-                                    KeyEventView.count(drill.keys()),
+                                    Text.number(drill.keys()),
                                     Text.seconds(drill.took().total())));
         }
         if (!compared(drill)) {

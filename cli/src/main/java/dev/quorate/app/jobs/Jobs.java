@@ -17,7 +17,6 @@ import dev.quorate.backup.schedule.Job.Outcome;
 import dev.quorate.backup.schedule.Job.Task;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.RepositorySummary;
-import dev.quorate.daemon.DaemonJobs;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.file.StateDirectory;

@@ -4,7 +4,6 @@ import dev.quorate.Text;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.backup.retention.Pruner;
 import dev.quorate.backup.schedule.Job;
-import dev.quorate.cli.backup.BackupPruneCommand;
 import dev.quorate.manager.state.file.StateDirectory;
 
 import java.io.IOException;
@@ -24,7 +23,7 @@ record PruneJob(StateDirectory home, InstantSource clock) implements Job {
                             opened.backups(),
                             opened.log(cluster),
                             cluster.pki().signer(),
-                            BackupPruneCommand.promised(cluster),
+                            ClusterStore.retention(cluster),
                             clock);
             task.begin().begin();
             var done = retention.run(task::checkAndGiveWay);

@@ -2,7 +2,7 @@ package dev.quorate.app.jobs;
 
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.backup.ClusterStore;
-import dev.quorate.app.status.LastBackup;
+import dev.quorate.app.backup.LastBackup;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;

@@ -1,7 +1,7 @@
 package dev.quorate.app.restore;
 
+import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.backup.inspect.ShellText;
-import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.manager.spec.value.DnsLabel;
 
 import java.util.List;
@@ -36,7 +36,7 @@ record RunbookCommands(RunbookFacts facts) {
 
     /// What a manager types that has never seen the cluster.
     List<String> stranger() {
-        var store = facts.store().map(StoreOptions::arguments).orElse(facts.typed());
+        var store = facts.store().map(ClusterStore::arguments).orElse(facts.typed());
         var trust = List.of("--trust", facts.fingerprint());
         return List.of(
                 line(cluster("backup list"), List.of(store)),

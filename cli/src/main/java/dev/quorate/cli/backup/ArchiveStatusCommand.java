@@ -84,7 +84,7 @@ public final class ArchiveStatusCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        try (var scope = BackupScope.named(app(), option, store, spec.commandLine())) {
+        try (var scope = BackupScope.named(app(), option.name, store.address(spec.commandLine()))) {
             scope.tellTrust(terminal);
             var log = scope.log().catalogue();
             var now = app().clock().instant();

@@ -57,7 +57,7 @@ public final class BackupExportCommand extends BaseCommand {
                     "name another file");
         }
         try (var scope =
-                        BackupScope.named(app(), option, store, spec.commandLine())
+                        BackupScope.named(app(), option.name, store.address(spec.commandLine()))
                                 .openedBy(identity.identities());
                 var progress = terminal.transfer()) {
             scope.tellTrust(terminal);

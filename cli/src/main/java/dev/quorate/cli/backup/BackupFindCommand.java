@@ -75,7 +75,7 @@ public final class BackupFindCommand extends BaseCommand {
         var query = past.query(keys, now, spec.commandLine()).deletions();
         var terminal = terminal();
         try (var scope =
-                        BackupScope.named(app(), option, store, spec.commandLine())
+                        BackupScope.named(app(), option.name, store.address(spec.commandLine()))
                                 .openedBy(identity.identities());
                 var progress = terminal.transfer()) {
             scope.tellTrust(terminal);

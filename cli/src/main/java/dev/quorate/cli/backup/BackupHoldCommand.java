@@ -37,7 +37,8 @@ public final class BackupHoldCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        try (var scope = BackupScope.required(app(), option, store, spec.commandLine())) {
+        try (var scope =
+                BackupScope.required(app(), option.required(), store.address(spec.commandLine()))) {
             var cluster = scope.cluster().orElseThrow();
             scope.backups()
                     .refuseOthers(cluster.record().uid(), cluster.pki().signer().verifyingKey());

@@ -32,7 +32,7 @@ public final class BackupListCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         var terminal = terminal();
-        try (var scope = BackupScope.named(app(), option, store, spec.commandLine())) {
+        try (var scope = BackupScope.named(app(), option.name, store.address(spec.commandLine()))) {
             scope.tellTrust(terminal);
             Catalog catalogue;
             try (var _ = terminal.task("reading what the store has")) {

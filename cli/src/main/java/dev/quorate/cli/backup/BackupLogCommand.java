@@ -63,7 +63,7 @@ public final class BackupLogCommand extends BaseCommand {
         var query = past.query(scope, now, spec.commandLine());
         var terminal = terminal();
         try (var backups =
-                        BackupScope.named(app(), option, store, spec.commandLine())
+                        BackupScope.named(app(), option.name, store.address(spec.commandLine()))
                                 .openedBy(identity.identities());
                 var progress = terminal.transfer()) {
             backups.tellTrust(terminal);

@@ -44,7 +44,9 @@ public final class BackupNowCommand extends BaseCommand {
                         terminal.interruptible(
                                 "There is no new backup unless all of it was stored; earlier ones"
                                         + " are as they were.");
-                var scope = BackupScope.required(app(), option, store, spec.commandLine())) {
+                var scope =
+                        BackupScope.required(
+                                app(), option.required(), store.address(spec.commandLine()))) {
             var cluster = scope.cluster().orElseThrow();
             AppContext.requireNotDestroyed(cluster);
             if (cluster.spec().backup().recipients().isEmpty()

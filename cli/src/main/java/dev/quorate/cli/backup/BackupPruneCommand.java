@@ -71,7 +71,8 @@ public final class BackupPruneCommand extends BaseCommand {
         if (keep != null && keep < 1) {
             throw usageError("--keep: at least 1");
         }
-        try (var scope = BackupScope.required(app(), option, store, spec.commandLine())) {
+        try (var scope =
+                BackupScope.required(app(), option.required(), store.address(spec.commandLine()))) {
             var cluster = scope.cluster().orElseThrow();
             scope.backups()
                     .refuseOthers(cluster.record().uid(), cluster.pki().signer().verifyingKey());

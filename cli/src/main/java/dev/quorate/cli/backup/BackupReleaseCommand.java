@@ -29,7 +29,8 @@ public final class BackupReleaseCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         var terminal = terminal();
-        try (var scope = BackupScope.required(app(), option, store, spec.commandLine())) {
+        try (var scope =
+                BackupScope.required(app(), option.required(), store.address(spec.commandLine()))) {
             var cluster = scope.cluster().orElseThrow();
             scope.backups()
                     .refuseOthers(cluster.record().uid(), cluster.pki().signer().verifyingKey());

@@ -71,7 +71,7 @@ public final class BackupShowCommand extends BaseCommand {
         }
         var terminal = terminal();
         try (var scope =
-                BackupScope.named(app(), option, store, spec.commandLine())
+                BackupScope.named(app(), option.name, store.address(spec.commandLine()))
                         .openedBy(identity.identities())) {
             scope.tellTrust(terminal);
             var view = new BackupView(scope.find(id), scope);

@@ -118,7 +118,7 @@ public final class BackupVerifyCommand extends BaseCommand {
             throw usageError("of an ID, --all and --share only one can be given");
         }
         try (var scope =
-                BackupScope.named(app(), option, store, spec.commandLine())
+                BackupScope.named(app(), option.name, store.address(spec.commandLine()))
                         .openedBy(identity.identities())) {
             scope.tellTrust(terminal);
             var findings = look(scope, terminal);

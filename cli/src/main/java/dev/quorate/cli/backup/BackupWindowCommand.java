@@ -35,7 +35,7 @@ public final class BackupWindowCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         var terminal = terminal();
-        try (var scope = BackupScope.named(app(), option, store, spec.commandLine())) {
+        try (var scope = BackupScope.named(app(), option.name, store.address(spec.commandLine()))) {
             scope.tellTrust(terminal);
             LogCatalog log;
             RecoveryWindow window;

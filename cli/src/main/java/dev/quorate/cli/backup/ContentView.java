@@ -24,9 +24,9 @@ record ContentView(SnapshotContents contents, int rows) {
         lines.add(
                 "Keys      %s alive, %s   %s entries with history, %s"
                         .formatted(
-                                KeyEventView.count(contents.keys()),
+                                Text.number(contents.keys()),
                                 Text.size(contents.bytes()),
-                                KeyEventView.count(contents.entries()),
+                                Text.number(contents.entries()),
                                 Text.size(contents.entryBytes())));
         lines.add(
                 "Compacted %s%s"
@@ -38,8 +38,7 @@ record ContentView(SnapshotContents contents, int rows) {
         lines.add(
                 "Leases    %s, %s keys hang on them"
                         .formatted(
-                                KeyEventView.count(state.leases()),
-                                KeyEventView.count(contents.leasedKeys())));
+                                Text.number(state.leases()), Text.number(contents.leasedKeys())));
         lines.add(
                 "Users     %d, roles %d, authentication %s"
                         .formatted(
@@ -70,7 +69,7 @@ record ContentView(SnapshotContents contents, int rows) {
 
     private void more(List<String> lines, int all) {
         if (all > rows) {
-            lines.add("%s more: --top N".formatted(KeyEventView.count(all - rows)));
+            lines.add("%s more: --top N".formatted(Text.number(all - rows)));
         }
     }
 
@@ -81,10 +80,10 @@ record ContentView(SnapshotContents contents, int rows) {
                 .forEach(group ->
                         table.row(
                                 KeyText.of(group.prefix()),
-                                KeyEventView.count(group.keys()),
+                                Text.number(group.keys()),
                                 Text.size(group.bytes()),
                                 String.format(Locale.ROOT, "%.1f%%", 100 * share(group)),
-                                KeyEventView.count(group.entries()),
+                                Text.number(group.entries()),
                                 Text.size(group.entryBytes())));
         return table;
     }

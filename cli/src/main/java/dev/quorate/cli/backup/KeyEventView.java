@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -288,10 +287,5 @@ public abstract sealed class KeyEventView implements HistoryVisitor {
                 .with("firstRevision", gap.first())
                 .with("lastRevision", gap.last())
                 .with("reasons", gap.reasons());
-    }
-
-    /// With a thin separator, for people.
-    public static String count(long number) {
-        return String.format(Locale.ROOT, "%,d", number);
     }
 }

@@ -30,7 +30,7 @@ record MassDeletionView(
         var table = new Table("DELETIONS", "FIRST", "LAST", "TIME", "TOOK", "UNDER");
         for (var burst : found) {
             table.row(
-                    KeyEventView.count(burst.deletions()),
+                    Text.number(burst.deletions()),
                     Long.toString(burst.firstRevision()),
                     Long.toString(burst.lastRevision()),
                     (burst.timed() ? "" : "≤")
@@ -56,7 +56,7 @@ record MassDeletionView(
         if (bursts.leftOut() > 0) {
             notes.add(
                     "%s smaller bursts are not shown: --limit N shows more"
-                            .formatted(KeyEventView.count(bursts.leftOut())));
+                            .formatted(Text.number(bursts.leftOut())));
         }
         var largest = found.stream().max(Comparator.comparingLong(MassDeletion::deletions));
         if (largest.isEmpty()) {
@@ -76,7 +76,7 @@ record MassDeletionView(
                         .formatted(text, burst.firstRevision(), burst.revisionBefore())
                 : "%s deletions%s%s at revision %d..%d; revision %d is the last before the first of them"
                         .formatted(
-                                KeyEventView.count(burst.deletions()),
+                                Text.number(burst.deletions()),
                                 text.isEmpty() ? "" : " under " + text,
                                 burst.timed() ? " in " + Text.seconds(burst.took()) : "",
                                 burst.firstRevision(),

@@ -77,7 +77,8 @@ public final class DrDrillCommand extends BaseCommand {
         var clock = app().clock();
         var wanted = wanted(clock.instant());
         try (var scope =
-                        BackupScope.required(app(), option, store, spec.commandLine())
+                        BackupScope.required(
+                                        app(), option.required(), store.address(spec.commandLine()))
                                 .openedBy(identity.identities());
                 var progress = terminal.transfer()) {
             DrillService rehearsal;

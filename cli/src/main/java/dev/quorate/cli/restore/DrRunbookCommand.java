@@ -90,7 +90,7 @@ public final class DrRunbookCommand extends BaseCommand {
         var now = app().clock().instant();
         var members = members(cluster);
         var key = cluster.pki().signer().verifyingKey();
-        try (var scope = BackupScope.named(app(), option, store, spec.commandLine())) {
+        try (var scope = BackupScope.named(app(), option.name, store.address(spec.commandLine()))) {
             var backups = scope.catalogue();
             var window = RecoveryWindow.of(backups, scope.log().catalogue(), key);
             return new RunbookFacts(

@@ -4,7 +4,6 @@ import dev.quorate.Text;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.DrillRecords;
-import dev.quorate.cli.backup.KeyEventView;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterOption;
@@ -44,7 +43,7 @@ public final class DrStatusCommand extends BaseCommand {
             throw usageError("--last needs at least 1");
         }
         var terminal = terminal();
-        try (var scope = BackupScope.named(app(), option, store, spec.commandLine())) {
+        try (var scope = BackupScope.named(app(), option.name, store.address(spec.commandLine()))) {
             scope.tellTrust(terminal);
             var drills =
                     scope.trusted().isEmpty()
@@ -98,7 +97,7 @@ public final class DrStatusCommand extends BaseCommand {
                     drill.passed() ? "passed" : "failed",
                     Text.seconds(drill.took().total()),
                     Long.toString(drill.revision()),
-                    KeyEventView.count(drill.keys()),
+                    Text.number(drill.keys()),
                     Integer.toString(drill.members()),
                     drill.base().toString(),
                     drill.target());

@@ -2,7 +2,6 @@ package dev.quorate.cli.restore;
 
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.DrillRecord;
-import dev.quorate.cli.backup.KeyEventView;
 import dev.quorate.cli.output.Document;
 
 import java.util.ArrayList;
@@ -18,7 +17,7 @@ public record DrillView(DrillRecord drill) {
                                 .formatted(
                                         drill.revision(),
                                         drill.etcdVersion(),
-                                        KeyEventView.count(drill.keys()),
+                                        Text.number(drill.keys()),
                                         drill.hashKv() == 0
                                                 ? ""
                                                 : ", hash %d on all members"

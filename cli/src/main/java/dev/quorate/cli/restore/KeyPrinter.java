@@ -7,7 +7,6 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.inspect.KeyText;
-import dev.quorate.cli.backup.KeyEventView;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.Document;
 import dev.quorate.cli.output.ExitCode;
@@ -55,7 +54,7 @@ record KeyPrinter(Terminal terminal, BackupKeys kept, boolean values) {
             count[0]++;
         });
         rows.end();
-        terminal.note("%s %s".formatted(KeyEventView.count(count[0]), kept.scope().text()));
+        terminal.note("%s %s".formatted(Text.number(count[0]), kept.scope().text()));
         return ExitCode.DONE;
     }
 
@@ -108,7 +107,7 @@ record KeyPrinter(Terminal terminal, BackupKeys kept, boolean values) {
             terminal.data(
                     new Document().with("file", file.toString()).with("keys", count[0]), format);
         } else {
-            terminal.data("%s: %s keys".formatted(file, KeyEventView.count(count[0])));
+            terminal.data("%s: %s keys".formatted(file, Text.number(count[0])));
         }
         return ExitCode.DONE;
     }

@@ -3,7 +3,7 @@ package dev.quorate.cli.restore;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.cli.backup.KeyEventView;
+import dev.quorate.Text;
 import dev.quorate.cli.output.Document;
 import dev.quorate.restore.keys.KeyDiff;
 import dev.quorate.restore.keys.KeyRestorer;
@@ -22,20 +22,20 @@ record KeyRestoreView(String cluster, OnConflict policy, String again) {
                 "Into     %s: of %s keys %s are missing there, %s are there as they were, %s have another value"
                         .formatted(
                                 cluster,
-                                KeyEventView.count(survey.keys()),
-                                KeyEventView.count(survey.absent()),
-                                KeyEventView.count(survey.same()),
-                                KeyEventView.count(survey.different().size())));
-        lines.add("Writes   " + KeyEventView.count(survey.writes(policy)) + " keys");
+                                Text.number(survey.keys()),
+                                Text.number(survey.absent()),
+                                Text.number(survey.same()),
+                                Text.number(survey.different().size())));
+        lines.add("Writes   " + Text.number(survey.writes(policy)) + " keys");
         if (survey.leased() > 0) {
             lines.add(
                     "Note     %s of them hung on leases: they come back without, and stay until somebody deletes them."
-                            .formatted(KeyEventView.count(survey.leased())));
+                            .formatted(Text.number(survey.leased())));
         }
         if (survey.sealed() > 0) {
             lines.add(
                     "Note     %s values are encrypted by Kubernetes: its API servers need the key of that time."
-                            .formatted(KeyEventView.count(survey.sealed())));
+                            .formatted(Text.number(survey.sealed())));
         }
         if (survey.writes(policy) > 0) {
             lines.add("Note     They get new revisions; watchers see them as changes of now.");
@@ -50,7 +50,7 @@ record KeyRestoreView(String cluster, OnConflict policy, String again) {
                 ErrorCode.KEYS_CONFLICT,
                 "%s keys are in %s with another value: %s%s"
                         .formatted(
-                                KeyEventView.count(survey.different().size()),
+                                Text.number(survey.different().size()),
                                 cluster,
                                 String.join(", ", some),
                                 survey.different().size() > some.size() ? ", ..." : ""),
@@ -65,14 +65,14 @@ record KeyRestoreView(String cluster, OnConflict policy, String again) {
                 outcome.written() == 0
                         ? "Nothing was written."
                         : "%s keys written into %s"
-                                .formatted(KeyEventView.count(outcome.written()), cluster));
+                                .formatted(Text.number(outcome.written()), cluster));
         if (outcome.skipped() > 0) {
-            lines.add("%s were left as they are".formatted(KeyEventView.count(outcome.skipped())));
+            lines.add("%s were left as they are".formatted(Text.number(outcome.skipped())));
         }
         if (outcome.changed() > 0) {
             lines.add(
                     "%s were changed by somebody else meanwhile and left as they are; to see them: %s"
-                            .formatted(KeyEventView.count(outcome.changed()), again));
+                            .formatted(Text.number(outcome.changed()), again));
         }
         return lines;
     }

@@ -106,7 +106,7 @@ public final class RestoreKeysCommand extends BaseCommand {
         target.check(spec.commandLine());
         var wanted = target.target(Optional.empty(), clock.instant(), spec.commandLine());
         try (var scope =
-                        BackupScope.named(app(), option, store, spec.commandLine())
+                        BackupScope.named(app(), option.name, store.address(spec.commandLine()))
                                 .openedBy(identity.identities());
                 var progress = terminal.transfer()) {
             scope.tellTrust(terminal);

@@ -76,7 +76,7 @@ public final class RestoreRunCommand extends BaseCommand {
         var clock = app().clock();
         var target = restore.target(clock.instant(), spec.commandLine());
         try (var scope =
-                BackupScope.named(app(), option, store, spec.commandLine())
+                BackupScope.named(app(), option.name, store.address(spec.commandLine()))
                         .openedBy(identity.identities())) {
             scope.tellTrust(terminal);
             var sources = RestoreSources.of(scope, trust.of(scope), clock, terminal);

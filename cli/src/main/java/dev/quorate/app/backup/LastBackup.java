@@ -1,4 +1,4 @@
-package dev.quorate.app.status;
+package dev.quorate.app.backup;
 
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.status.ArchiveWatermark;

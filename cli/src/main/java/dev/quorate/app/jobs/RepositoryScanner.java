@@ -1,4 +1,4 @@
-package dev.quorate.daemon;
+package dev.quorate.app.jobs;
 
 import dev.quorate.manager.control.Cluster;
 

@@ -1,4 +1,4 @@
-package dev.quorate.app.status;
+package dev.quorate.app.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.quorate.daemon;
+package dev.quorate.app.jobs;
 
 import dev.quorate.app.certs.CertificateRenewer;
 import dev.quorate.backup.schedule.Job;
