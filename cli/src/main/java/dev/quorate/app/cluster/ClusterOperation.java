@@ -6,6 +6,8 @@ import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
+import dev.quorate.app.OperationLock;
+import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.cli.command.PlanView;
 import dev.quorate.cli.command.Terminal;
@@ -23,16 +25,12 @@ import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.LockManager;
-import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.Restorer;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
 
 /// One change of a cluster by command: plan, show, ask, do, report.
 ///
@@ -46,7 +44,6 @@ public record ClusterOperation(
         Intent intent,
         ClusterSpec wanted,
         String command) {
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(200);
 
     /// How much a change asks for before it begins.
     public interface Consent {
@@ -61,7 +58,7 @@ public record ClusterOperation(
     public static void prepare(Terminal terminal, Cluster cluster, ChangeOptions options)
             throws IOException, InterruptedException {
         AppContext.requireNotDestroyed(cluster);
-        awaitTurn(terminal, cluster, options);
+        OperationLock.awaitFree(cluster, options.lockTimeout(), terminal);
     }
 
     /// @return exit code
@@ -244,48 +241,6 @@ public record ClusterOperation(
     private boolean worthBeginning(PlanPreview preview) {
         return (intent instanceof Intent.Reconcile || intent instanceof Intent.Start)
                 && !preview.steps().isEmpty();
-    }
-
-    private static Optional<Holder> othersHold(Cluster cluster) throws IOException {
-        return cluster.state().locks().holder(Role.OPERATION).filter(holder -> !holder.yields());
-    }
-
-    /// A plan is of use only for a cluster that nobody else is changing. The daemon gives way once
-    /// the command has a yes; until then it may go on.
-    public static void awaitTurn(Terminal terminal, Cluster cluster, ChangeOptions options)
-            throws IOException, InterruptedException {
-        var begun = System.nanoTime();
-        var said = false;
-        while (true) {
-            var holder = othersHold(cluster);
-            if (holder.isEmpty()) {
-                return;
-            }
-            if (System.nanoTime() - begun >= options.lockTimeout().toNanos()) {
-                throw LockManager.busy(holder.get());
-            }
-            if (!said) {
-                terminal.note(
-                        "  … waiting for %s by %s"
-                                .formatted(holder.get().what(), holder.get().person()));
-                said = true;
-            }
-            LockSupport.parkNanos(LOOK_AGAIN.toNanos());
-            if (Thread.interrupted()) {
-                throw new InterruptedException();
-            }
-        }
-    }
-
-    /// The same for a new cluster, which another command may be founding already.
-    public static void awaitFounder(
-            AppContext app, Terminal terminal, String name, ChangeOptions options)
-            throws IOException, InterruptedException {
-        if (app.stateDirectory().cluster(name).isPresent()) {
-            try (var cluster = app.clusters().open(name)) {
-                awaitTurn(terminal, cluster, options);
-            }
-        }
     }
 
     private int show(PlanPreview preview, OutputOptions output) {

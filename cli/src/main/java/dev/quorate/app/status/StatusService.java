@@ -6,7 +6,6 @@ import dev.quorate.Text;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.certs.RenewalPlan;
 import dev.quorate.app.certs.TlsEndpoint;
-import dev.quorate.app.cluster.IncompleteLifecycle;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.certs.CertificateStatus;
 import dev.quorate.cli.cluster.StatusView;

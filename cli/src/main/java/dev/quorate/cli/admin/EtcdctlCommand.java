@@ -1,6 +1,6 @@
 package dev.quorate.cli.admin;
 
-import dev.quorate.cli.cluster.ClusterEnvCommand;
+import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.manager.release.EtcdBinary;
@@ -37,7 +37,7 @@ public final class EtcdctlCommand extends BaseCommand {
             command.addAll(arguments);
             etcdctl = new ProcessBuilder(command).inheritIO();
             etcdctl.environment().keySet().removeIf(name -> name.startsWith("ETCDCTL_"));
-            etcdctl.environment().putAll(ClusterEnvCommand.variables(cluster));
+            etcdctl.environment().putAll(new ClusterService(app()).etcdctlVariables(cluster));
         }
         return etcdctl.start().waitFor();
     }

@@ -4,10 +4,10 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
+import dev.quorate.app.OperationLock;
 import dev.quorate.app.certs.CertificateRenewal;
 import dev.quorate.app.certs.RenewalPlan;
 import dev.quorate.app.certs.TlsEndpoint;
-import dev.quorate.app.cluster.ClusterOperation;
 import dev.quorate.certs.CertificateStatus;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Terminal;
@@ -63,7 +63,7 @@ public final class CertsRenewCommand extends BaseCommand {
         try (var cluster = app().open(option.required())) {
             var plan = plan(cluster);
             if (!change.dryRun && !plan.isEmpty()) {
-                ClusterOperation.awaitTurn(terminal, cluster, change);
+                OperationLock.awaitFree(cluster, change.lockTimeout(), terminal);
                 // Whoever had the cluster may have removed a member.
                 plan = plan(cluster);
             }

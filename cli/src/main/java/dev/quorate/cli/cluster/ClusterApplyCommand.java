@@ -1,8 +1,8 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.app.cluster.ClusterOperation;
+import dev.quorate.app.cluster.FlagDrift;
 import dev.quorate.app.cluster.SpecChange;
-import dev.quorate.app.status.FlagDrift;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.ClusterOption;

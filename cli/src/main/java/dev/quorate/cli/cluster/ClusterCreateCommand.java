@@ -3,7 +3,9 @@ package dev.quorate.cli.cluster;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.app.OperationLock;
 import dev.quorate.app.cluster.ClusterOperation;
+import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.PlanView;
@@ -20,9 +22,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.file.StateDirectory;
 
 import org.jspecify.annotations.Nullable;
 
@@ -83,7 +83,7 @@ public final class ClusterCreateCommand extends BaseCommand {
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
         checkName();
-        ClusterOperation.awaitFounder(app(), terminal, name, change);
+        OperationLock.awaitFree(app(), name, change.lockTimeout(), terminal);
         var clusters = app().clusters();
         var interrupted = interrupted(clusters);
         var spec = interrupted.isPresent() ? interrupted.get() : specification(clusters);
@@ -101,7 +101,7 @@ public final class ClusterCreateCommand extends BaseCommand {
             var report = founding.carryOut(change);
             cluster.state().write(record.in(State.ACTIVE));
             founding.print(report, output);
-            tellPlaceOfBackups(terminal, app().stateDirectory(), cluster);
+            new ClusterService(app()).noteBackupLocation(cluster, terminal);
             terminal.note(
                     "next:  eval \"$(quorate cluster env -c %s)\"; etcdctl member list"
                             .formatted(name));
@@ -149,19 +149,6 @@ public final class ClusterCreateCommand extends BaseCommand {
                                 spec.members(),
                                 spec.version(),
                                 String.join(", ", founders(spec))));
-    }
-
-    /// Where an earlier cluster of the name has left its backups, those of this one have another.
-    public static void tellPlaceOfBackups(Terminal terminal, StateDirectory home, Cluster cluster)
-            throws IOException {
-        if (cluster.spec().backup().store().orElse(null)
-                        instanceof StoreAddress.Directory(var place)
-                && place.startsWith(home.root())
-                && !place.equals(home.store())) {
-            terminal.note(
-                    "note:  an earlier %s has left backups; those of this one go to %s"
-                            .formatted(cluster.name(), place));
-        }
     }
 
     private static List<String> founders(ClusterSpec spec) {

@@ -1,11 +1,9 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.app.cluster.MemberHosts;
-import dev.quorate.certs.ClusterPki;
+import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.release.EtcdBinaries;
 
 import org.jspecify.annotations.Nullable;
@@ -16,9 +14,6 @@ import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.stream.Collectors;
 
 @Command(
         name = "env",
@@ -35,28 +30,13 @@ public final class ClusterEnvCommand extends BaseCommand {
         var terminal = terminal();
         try (var cluster = app().open(option.or(name).name)) {
             var binaries = app().binaries(cluster.spec().version(), terminal);
-            variables(cluster)
+            new ClusterService(app())
+                    .etcdctlVariables(cluster)
                     .forEach((key, value) ->
                             terminal.data("export %s=%s".formatted(key, quoted(value))));
             terminal.data("export PATH=%s:\"$PATH\"".formatted(quoted(directory(binaries))));
         }
         return ExitCode.DONE;
-    }
-
-    /// What etcdctl reads: every member's address, and our own client certificate.
-    public static Map<String, String> variables(Cluster cluster)
-            throws IOException, InterruptedException {
-        var pair = cluster.pki().client(ClusterPki.OWN_CLIENT);
-        var variables = new LinkedHashMap<String, String>();
-        variables.put(
-                "ETCDCTL_ENDPOINTS",
-                MemberHosts.occupied(cluster).stream()
-                        .map(host -> host.clientUrl())
-                        .collect(Collectors.joining(",")));
-        variables.put("ETCDCTL_CACERT", pair.trustedFile().toString());
-        variables.put("ETCDCTL_CERT", pair.certificateFile().toString());
-        variables.put("ETCDCTL_KEY", pair.keyFile().toString());
-        return variables;
     }
 
     static String directory(EtcdBinaries binaries) {

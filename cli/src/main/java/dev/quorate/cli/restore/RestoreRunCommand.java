@@ -4,15 +4,15 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
+import dev.quorate.app.OperationLock;
 import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.cluster.ClusterOperation;
+import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.app.restore.RestoreResult;
 import dev.quorate.app.restore.RestoreSources;
 import dev.quorate.backup.catalog.DrillRecord.Phases;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
-import dev.quorate.cli.cluster.ClusterCreateCommand;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
@@ -124,7 +124,7 @@ public final class RestoreRunCommand extends BaseCommand {
             Terminal terminal, BackupScope scope, RestoreSources sources, RestoreTarget target)
             throws IOException, InterruptedException {
         if (restore.as != null) {
-            ClusterOperation.awaitFounder(app(), terminal, restore.as, change);
+            OperationLock.awaitFree(app(), restore.as, change.lockTimeout(), terminal);
         }
         var unfinished = unfinished();
         if (restore.as != null) {
@@ -166,7 +166,7 @@ public final class RestoreRunCommand extends BaseCommand {
                 learn(scope, report.store().route(), members, report.phases());
             }
             print(terminal, report, cluster);
-            ClusterCreateCommand.tellPlaceOfBackups(terminal, app().stateDirectory(), cluster);
+            new ClusterService(app()).noteBackupLocation(cluster, terminal);
         }
         return ExitCode.DONE;
     }

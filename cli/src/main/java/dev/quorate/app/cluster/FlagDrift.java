@@ -1,4 +1,4 @@
-package dev.quorate.app.status;
+package dev.quorate.app.cluster;
 
 import dev.quorate.Text;
 import dev.quorate.cli.command.Terminal;

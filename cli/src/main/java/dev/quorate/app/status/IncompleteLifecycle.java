@@ -1,4 +1,4 @@
-package dev.quorate.app.cluster;
+package dev.quorate.app.status;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.backup.inspect.ShellText;
@@ -21,7 +21,7 @@ public final class IncompleteLifecycle {
     }
 
     /// Its members have no data yet that could have been lost, or none that was proven.
-    static Optional<Refuse> unfounded(Cluster cluster) throws IOException {
+    public static Optional<Refuse> unfounded(Cluster cluster) throws IOException {
         return cluster.record().state() == State.BOOTSTRAPPING
                 ? Optional.of(
                         new Refuse(
@@ -34,7 +34,7 @@ public final class IncompleteLifecycle {
     }
 
     /// The daemon heals it no longer.
-    static Optional<Refuse> undestroyed(Cluster cluster) throws IOException {
+    public static Optional<Refuse> undestroyed(Cluster cluster) throws IOException {
         return cluster.record().state() == State.DESTROYING
                 ? Optional.of(
                         new Refuse(

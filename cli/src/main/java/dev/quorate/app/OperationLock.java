@@ -1,0 +1,62 @@
+package dev.quorate.app;
+
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.state.LockManager;
+import dev.quorate.manager.state.LockManager.Role;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+
+/// Waits until no other user holds a cluster's operation lock, without acquiring it.
+///
+/// A plan is useful only while no other operation is changing the cluster. The daemon's lock is
+/// ignored, because the daemon releases it when a confirmed command asks for it.
+public final class OperationLock {
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+    private OperationLock() {}
+
+    /// Returns once the lock is free.
+    ///
+    /// @throws OperatorException [Failure#BUSY] if the lock is still held after `timeout`
+    public static void awaitFree(Cluster cluster, Duration timeout, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var start = System.nanoTime();
+        var announced = false;
+        while (true) {
+            var holder =
+                    cluster.state().locks().holder(Role.OPERATION).filter(held -> !held.yields());
+            if (holder.isEmpty()) {
+                return;
+            }
+            if (System.nanoTime() - start >= timeout.toNanos()) {
+                throw LockManager.busy(holder.get());
+            }
+            if (!announced) {
+                progress.note(
+                        "  … Waiting for \"%s\" by %s"
+                                .formatted(holder.get().what(), holder.get().person()));
+                announced = true;
+            }
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+        }
+    }
+
+    /// Waits for a cluster that may not exist yet, in case another command is creating it.
+    public static void awaitFree(
+            AppContext app, String name, Duration timeout, ProgressListener progress)
+            throws IOException, InterruptedException {
+        if (app.stateDirectory().cluster(name).isPresent()) {
+            try (var cluster = app.clusters().open(name)) {
+                awaitFree(cluster, timeout, progress);
+            }
+        }
+    }
+}
