@@ -40,6 +40,7 @@
         <jazzer.version>0.30.0</jazzer.version>
         <awssdk.version>2.57.8</awssdk.version>
         <bouncycastle.version>1.87</bouncycastle.version>
+        <commons-compress.version>1.28.0</commons-compress.version>
         <errorprone.version>2.50.0</errorprone.version>
         <google-java-format.version>2.0.0</google-java-format.version>
         <grpc.version>1.85.1</grpc.version>
@@ -128,6 +129,11 @@
                 <groupId>com.google.guava</groupId>
                 <artifactId>guava</artifactId>
                 <version>${guava.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>org.apache.commons</groupId>
+                <artifactId>commons-compress</artifactId>
+                <version>${commons-compress.version}</version>
             </dependency>
             <dependency>
                 <groupId>com.networknt</groupId>

@@ -1,9 +1,9 @@
 package dev.quorate.certs;
 
+import dev.quorate.io.Sha256;
+
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.PublicKey;
 import java.security.Signature;
 import java.security.spec.X509EncodedKeySpec;
@@ -63,12 +63,8 @@ public final class VerifyingKey {
     /// `SHA256:` and the unpadded base64 of the SHA-256 of the X.509 encoding: what a person
     /// compares.
     public String fingerprint() {
-        try {
-            var digest = MessageDigest.getInstance("SHA-256").digest(encoded());
-            return "SHA256:" + Base64.getEncoder().withoutPadding().encodeToString(digest);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this JDK has no SHA-256", e);
-        }
+        var digest = Sha256.newDigest().digest(encoded());
+        return "SHA256:" + Base64.getEncoder().withoutPadding().encodeToString(digest);
     }
 
     @Override

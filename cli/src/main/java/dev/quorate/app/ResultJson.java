@@ -2,7 +2,7 @@ package dev.quorate.app;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 
-import dev.quorate.manager.state.JsonFormat;
+import dev.quorate.manager.json.JsonFormat;
 
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.MapperFeature;

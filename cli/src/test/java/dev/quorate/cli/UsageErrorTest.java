@@ -2,7 +2,7 @@ package dev.quorate.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.state.JsonFormat;
+import dev.quorate.manager.json.JsonFormat;
 
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.BeforeEach;

@@ -1,16 +1,13 @@
 package dev.quorate.restore;
 
 import dev.quorate.backup.format.BackupId;
-import dev.quorate.manager.state.JsonFormat;
-import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.state.file.FileClusterState;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rebuild.ArchivedLeases;
 import dev.quorate.restore.rebuild.RevisionBump;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Optional;
 
 /// What a restore has decided, kept with the cluster that it makes: an interrupted one must go on
@@ -116,19 +113,20 @@ public record RestoreCheckpoint(
 
     /// Empty when this cluster's restore has not decided anything yet.
     public static Optional<RestoreCheckpoint> read(FileClusterState home) throws IOException {
-        return Files.exists(file(home))
-                ? Optional.of(
-                        JsonFormat.mapper()
-                                .readValue(Files.readAllBytes(file(home)), RestoreCheckpoint.class))
-                : Optional.empty();
+        return file(home)
+                .read(
+                        "restore the file from a copy, or destroy the unfinished cluster and"
+                                + " restore again");
     }
 
     void write(FileClusterState home) throws IOException {
-        DurableFile.directory(home.directory().resolve("records"));
-        DurableFile.replace(file(home), JsonFormat.mapper().writeValueAsBytes(this));
+
+        file(home).createDirectory().write(this);
     }
 
-    private static Path file(FileClusterState home) {
-        return home.directory().resolve("records").resolve("restore.json");
+    private static RecordFile<RestoreCheckpoint> file(FileClusterState home) {
+        return new RecordFile<>(
+                home.directory().resolve("records").resolve("restore.json"),
+                RestoreCheckpoint.class);
     }
 }

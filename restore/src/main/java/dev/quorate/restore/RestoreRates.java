@@ -2,18 +2,14 @@ package dev.quorate.restore;
 
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.DrillRecord.Phases;
-import dev.quorate.manager.state.JsonFormat;
-import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.state.file.StateDirectory;
 import dev.quorate.restore.plan.RestoreChain;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import tools.jackson.core.JacksonException;
-
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -56,9 +52,8 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
     /// @param home the manager's own directory
     public static RestoreRates read(Path home) {
         try {
-            return JsonFormat.mapper()
-                    .readValue(Files.readAllBytes(file(home)), RestoreRates.class);
-        } catch (IOException | JacksonException none) {
+            return file(home).read().orElseGet(() -> new RestoreRates(FORMAT, Map.of()));
+        } catch (IOException _) {
             return new RestoreRates(FORMAT, Map.of());
         }
     }
@@ -67,14 +62,14 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
     /// same, also when its disk is full.
     public void write(Path home) {
         try (var _ = StateDirectory.open(home).lock()) {
-            DurableFile.replace(file(home), JsonFormat.mapper().writeValueAsBytes(this));
+            file(home).write(this);
         } catch (IOException | OperatorException refused) {
             LOG.atDebug().setCause(refused).log("estimates stay as they were");
         }
     }
 
-    private static Path file(Path home) {
-        return home.resolve("restore-rates.json");
+    private static RecordFile<RestoreRates> file(Path home) {
+        return new RecordFile<>(home.resolve("restore-rates.json"), RestoreRates.class);
     }
 
     /// @param store its address

@@ -7,10 +7,10 @@ import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.status.ArchiverStatus.State;
 import dev.quorate.backup.store.S3Keys;
 import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.file.DurableFile;
 import dev.quorate.tests.fixture.Relay;
 import dev.quorate.tests.fixture.S3Server;
 
@@ -408,7 +408,7 @@ class GapIT {
             var all = bench.archived(bench.lineage, 1);
             archiver.close();
             member.kill();
-            DurableFile.deleteScratch(member.dataDirectory());
+            DurableFiles.deleteTree(member.dataDirectory());
             copy(copy, member.dataDirectory());
             member.start();
             bench.cluster.awaitReady();

@@ -9,7 +9,7 @@ import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.status.ArchiverStatus.State;
-import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.io.DurableFiles;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -136,7 +136,7 @@ class SealedArchiveIT {
                 second.awaitState(State.FOLLOWING);
                 second.awaitArchived(bench.revision() + 10);
             }
-            DurableFile.deleteScratch(root.resolve("chains"));
+            DurableFiles.deleteTree(root.resolve("chains"));
             try (var third = bench.archiver(side, "spool", ArchiveBench.SETTINGS)) {
                 third.awaitState(State.FOLLOWING);
                 third.awaitArchived(bench.revision() + 10);

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.Observer;
-import dev.quorate.manager.state.file.DurableFile;
 import dev.quorate.manager.state.file.StateDirectory;
 import dev.quorate.tests.fixture.InProcess;
 import dev.quorate.tests.fixture.MemberProcess;
@@ -146,7 +146,7 @@ class RunbookIT {
             awaitHealthy();
 
             process(host(name)).kill();
-            DurableFile.deleteScratch(data(host(name)).resolve("member"));
+            DurableFiles.deleteTree(data(host(name)).resolve("member"));
             type(lost.get(2));
             awaitHealthy();
         }
@@ -239,7 +239,7 @@ class RunbookIT {
 
             for (var member : MemberProcess.under(members()).subList(0, 2)) {
                 member.kill();
-                DurableFile.deleteScratch(member.dataDirectory().resolve("member"));
+                DurableFiles.deleteTree(member.dataDirectory().resolve("member"));
             }
             lost.subList(1, 4).forEach(this::type);
             assertThat(type(lost.get(4))).contains("ETCDCTL_ENDPOINTS");

@@ -3,7 +3,7 @@ package dev.quorate.tests.restores;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.certs.SigningKey;
-import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.InProcess;
 
@@ -96,7 +96,7 @@ class AttackIT {
 
     @BeforeEach
     void asItWas() throws IOException {
-        DurableFile.deleteScratch(store);
+        DurableFiles.deleteTree(store);
         copy(kept, store);
     }
 
@@ -379,7 +379,7 @@ class AttackIT {
 
     @Test
     void aStoreThatWasSetBackIsNamedBeforeAnythingIsRestored() throws Exception {
-        DurableFile.deleteScratch(snapshot(newer));
+        DurableFiles.deleteTree(snapshot(newer));
         Files.delete(segment(store, last));
         Files.delete(segment(store, last - 1));
 

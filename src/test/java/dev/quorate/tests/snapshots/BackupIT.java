@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.cli.Main;
 import dev.quorate.cli.command.Environment;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.file.DurableFile;
 import dev.quorate.manager.state.file.StateDirectory;
 import dev.quorate.tests.fixture.EtcdPrograms;
 import dev.quorate.tests.fixture.Etcdctl;
@@ -410,7 +410,7 @@ class BackupIT {
         var warned = quorate(with(store, "backup", "now", "-c", "dev")).expect(3);
         assertThat(warned.err()).contains("dev/cluster.json").contains("written anew");
 
-        DurableFile.deleteScratch(root.resolve("foreign/dev/snapshots"));
+        DurableFiles.deleteTree(root.resolve("foreign/dev/snapshots"));
         Files.delete(card);
         Files.writeString(card, others);
 

@@ -6,8 +6,8 @@ import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.mvcc.Event;
 import dev.quorate.backup.snapshot.mvcc.EventSource;
 import dev.quorate.backup.snapshot.rebuild.Rebuild;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.etcd.proto.KeyValue;
-import dev.quorate.manager.state.file.DurableFile;
 import dev.quorate.tests.fixture.EtcdPrograms;
 import dev.quorate.tests.fixture.Ports;
 
@@ -102,7 +102,7 @@ final class BootBench {
     /// @return seconds from the start of the restored member to its health
     private double boot(Path snapshot) throws IOException, InterruptedException {
         var data = directory.resolve("boot");
-        DurableFile.deleteScratch(data);
+        DurableFiles.deleteTree(data);
         var peer = "http://127.0.0.1:" + Ports.free();
         var client = "http://127.0.0.1:" + Ports.free();
         var tool =
@@ -136,7 +136,7 @@ final class BootBench {
         } finally {
             etcd.destroyForcibly();
             etcd.waitFor(1, TimeUnit.MINUTES);
-            DurableFile.deleteScratch(data);
+            DurableFiles.deleteTree(data);
         }
     }
 

@@ -2,7 +2,7 @@ package dev.quorate.backup.archiver;
 
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.status.SpoolState;
-import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.state.file.FileClusterState;
 
 import java.io.IOException;
@@ -48,9 +48,9 @@ public final class PendingBaseSnapshot {
     }
 
     synchronized void needed(Due due) throws IOException {
-        DurableFile.directory(
+        DurableFiles.directory(
                 Objects.requireNonNull(file.getParent(), "it lies in the spool's directory"));
-        DurableFile.replace(
+        DurableFiles.replace(
                 file,
                 "%s\n%d\n%d\n%s\n"
                         .formatted(due.lineage(), due.kept(), due.start(), due.reason())

@@ -7,7 +7,7 @@ import dev.quorate.backup.log.segment.SegmentException.Kind;
 import dev.quorate.backup.log.segment.SegmentFile;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.certs.VerifyingKey;
-import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.io.DurableFiles;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,11 +49,11 @@ final class Spool {
 
     /// Where the segments of a lineage are sealed.
     Path of(LineageId lineage) throws IOException {
-        return DurableFile.directory(directory.resolve(lineage.text()));
+        return DurableFiles.directory(directory.resolve(lineage.text()));
     }
 
     Path tail() throws IOException {
-        return DurableFile.directory(directory).resolve("tail");
+        return DurableFiles.directory(directory).resolve("tail");
     }
 
     /// Finds what an earlier archiver left, and removes what it left half-written.
@@ -61,7 +61,7 @@ final class Spool {
     /// @return what is whole, by lineage and revision
     List<LocalSegment> leftovers(VerifyingKey trusted) throws IOException {
         var found = new ArrayList<LocalSegment>();
-        try (var lineages = Files.newDirectoryStream(DurableFile.directory(directory))) {
+        try (var lineages = Files.newDirectoryStream(DurableFiles.directory(directory))) {
             for (var lineage : lineages) {
                 if (Files.isDirectory(lineage)) {
                     try (var files = Files.newDirectoryStream(lineage)) {

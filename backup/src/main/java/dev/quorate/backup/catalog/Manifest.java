@@ -1,8 +1,8 @@
 package dev.quorate.backup.catalog;
 
 import dev.quorate.backup.format.BackupId;
-import dev.quorate.backup.format.ContentDigest;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;

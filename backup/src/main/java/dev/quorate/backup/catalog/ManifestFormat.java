@@ -3,10 +3,10 @@ package dev.quorate.backup.catalog;
 import dev.quorate.backup.catalog.Manifest.Auth;
 import dev.quorate.backup.catalog.Manifest.Seal;
 import dev.quorate.backup.catalog.Manifest.Source;
-import dev.quorate.backup.format.ContentDigest;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.JsonFields;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.Map;

@@ -1,11 +1,11 @@
 package dev.quorate.backup.catalog;
 
 import dev.quorate.backup.format.BackupId;
-import dev.quorate.backup.format.ContentDigest;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.JsonFields;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.io.ContentDigest;
 
 import java.time.Instant;
 import java.util.Map;

@@ -1,5 +1,8 @@
 package dev.quorate.backup.format;
 
+import dev.quorate.io.ContentDigest;
+import dev.quorate.io.Sha256;
+
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -8,7 +11,7 @@ import java.security.MessageDigest;
 /// Counts and digests what is read through it.
 public final class DigestingInput extends FilterInputStream {
     private final TransferListener listener;
-    private final MessageDigest digest = ContentDigest.newSha256();
+    private final MessageDigest digest = Sha256.newDigest();
     private long bytes;
 
     public DigestingInput(InputStream in, TransferListener listener) {

@@ -2,6 +2,7 @@ package dev.quorate.backup.format;
 
 import com.github.luben.zstd.ZstdIOException;
 import com.github.luben.zstd.ZstdInputStream;
+import com.google.common.io.ByteStreams;
 
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
@@ -43,7 +44,7 @@ public record ReadBackCheck(long bytes, long crc32c) {
                 store,
                 key,
                 listener,
-                stored -> new LimitedInput(new ZstdInputStream(stored), unpackedBytes + 1));
+                stored -> ByteStreams.limit(new ZstdInputStream(stored), unpackedBytes + 1));
     }
 
     private Optional<String> read(
@@ -51,7 +52,7 @@ public record ReadBackCheck(long bytes, long crc32c) {
             throws IOException {
         try (var stored =
                         new CheckedInputStream(
-                                new LimitedInput(StoredInput.open(store, key, 0), bytes + 1),
+                                ByteStreams.limit(StoredInput.open(store, key, 0), bytes + 1),
                                 new CRC32C());
                 var content = unpacking.of(stored)) {
             var buffer = new byte[READ_BYTES];

@@ -3,8 +3,8 @@ package dev.quorate.backup.format;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.local.ProcessStart;
-import dev.quorate.manager.state.file.DurableFile;
 
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
@@ -33,7 +33,7 @@ public record ScratchDirectory(Path directory) {
 
     /// Makes the directory where it is missing, and removes what dead processes left in it.
     public static ScratchDirectory at(Path directory) throws IOException {
-        var scratch = new ScratchDirectory(DurableFile.directory(directory));
+        var scratch = new ScratchDirectory(DurableFiles.directory(directory));
         scratch.sweep();
         return scratch;
     }

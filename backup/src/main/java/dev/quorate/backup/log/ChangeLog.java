@@ -1,15 +1,15 @@
 package dev.quorate.backup.log;
 
+import com.google.common.io.ByteStreams;
+
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.encryption.AgeIdentities;
-import dev.quorate.backup.format.ContentDigest;
 import dev.quorate.backup.format.DigestingInput;
 import dev.quorate.backup.format.DocumentException;
-import dev.quorate.backup.format.LimitedInput;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.SignedJson;
@@ -31,6 +31,7 @@ import dev.quorate.backup.store.PutResult;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.state.file.FileClusterState;
 
@@ -363,7 +364,8 @@ public final class ChangeLog {
     private Optional<ContentDigest> readBack(ObjectKey key, long bytes) throws IOException {
         try (var in =
                 new DigestingInput(
-                        new LimitedInput(store.open(key, 0), bytes + 1), TransferListener.none())) {
+                        ByteStreams.limit(store.open(key, 0), bytes + 1),
+                        TransferListener.none())) {
             return Optional.of(in.drain());
         } catch (NoSuchFileException lost) {
             return Optional.empty();

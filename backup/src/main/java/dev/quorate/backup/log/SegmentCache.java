@@ -4,7 +4,7 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 
 import dev.quorate.backup.store.ObjectKey;
-import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.io.DurableFiles;
 
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -87,8 +87,8 @@ final class SegmentCache {
             } else {
                 var whole = new ByteArrayOutputStream();
                 write(all, whole);
-                DurableFile.directory(Objects.requireNonNull(file.toAbsolutePath().getParent()));
-                DurableFile.replace(file, whole.toByteArray());
+                DurableFiles.directory(Objects.requireNonNull(file.toAbsolutePath().getParent()));
+                DurableFiles.replace(file, whole.toByteArray());
             }
         }
         known.putAll(fresh);

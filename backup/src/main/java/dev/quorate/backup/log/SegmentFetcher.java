@@ -1,8 +1,9 @@
 package dev.quorate.backup.log;
 
+import com.google.common.io.ByteStreams;
+
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.encryption.AgeIdentities;
-import dev.quorate.backup.format.LimitedInput;
 import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.LogCatalog.Unusable;
@@ -132,7 +133,7 @@ final class SegmentFetcher {
         Files.deleteIfExists(file);
         Files.createFile(file, ownerOnly);
         var most = entry.segment().objectBytes() + 1;
-        try (var in = new LimitedInput(StoredInput.open(store, entry.key(), 0), most);
+        try (var in = ByteStreams.limit(StoredInput.open(store, entry.key(), 0), most);
                 var out = Files.newOutputStream(file, StandardOpenOption.WRITE)) {
             in.transferTo(out);
         } catch (UnreadableException lost) {

@@ -1,12 +1,12 @@
 package dev.quorate.backup.repository;
 
+import com.google.common.io.ByteStreams;
+
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.encryption.AgeRecipients;
-import dev.quorate.backup.format.ContentDigest;
 import dev.quorate.backup.format.DigestingInput;
-import dev.quorate.backup.format.LimitedInput;
 import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.UnreadableException;
@@ -14,8 +14,13 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.certs.ClusterPki;
-import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.io.ContentDigest;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.state.file.FileClusterState;
+
+import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
+import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -79,11 +84,11 @@ final class Escrow {
 
         void write(FileClusterState home) throws IOException {
             var text = "%s\n%s\n%d\n".formatted(content, sealed.sha256(), sealed.bytes());
-            DurableFile.replace(file(home), text.getBytes(StandardCharsets.ISO_8859_1));
+            DurableFiles.replace(file(home), text.getBytes(StandardCharsets.ISO_8859_1));
         }
 
         static void forget(FileClusterState home) throws IOException {
-            DurableFile.replace(file(home), new byte[0]);
+            DurableFiles.replace(file(home), new byte[0]);
         }
     }
 
@@ -111,7 +116,7 @@ final class Escrow {
             out.write(content);
         }
         var bytes = sealed.toByteArray();
-        var sha256 = ContentDigest.newSha256();
+        var sha256 = Sha256.newDigest();
         sha256.update(bytes);
         var mark = new Mark(digest, ContentDigest.of(sha256, bytes.length));
         // Whoever looks meanwhile, or after a crash, is not to take the new one for a stranger's.
@@ -141,7 +146,7 @@ final class Escrow {
     private boolean gives(ContentDigest stored) throws IOException {
         try (var in =
                 new DigestingInput(
-                        new LimitedInput(
+                        ByteStreams.limit(
                                 StoredInput.open(store, layout.escrow(), 0), stored.bytes() + 1),
                         TransferListener.none())) {
             return in.drain().equals(stored);
@@ -161,7 +166,7 @@ final class Escrow {
     }
 
     private static String digest(byte[] content, AgeRecipients recipients) {
-        var digest = ContentDigest.newSha256();
+        var digest = Sha256.newDigest();
         digest.update(String.join(",", recipients.texts()).getBytes(StandardCharsets.US_ASCII));
         digest.update(content);
         return HexFormat.of().formatHex(digest.digest());
@@ -169,23 +174,36 @@ final class Escrow {
 
     private static byte[] tar(FileClusterState cluster) throws IOException {
         var bytes = new ByteArrayOutputStream();
-        var tar = new TarWriter(bytes);
-        tar.file(FileClusterState.MANAGER, cluster.manager());
+        var tar = new TarArchiveOutputStream(bytes, "UTF-8");
+        add(tar, new TarArchiveEntry(FileClusterState.MANAGER), cluster.manager());
         var home = cluster.directory();
         for (var file : files(home)) {
             var name = home.relativize(file).toString();
             if (Files.isSymbolicLink(file)) {
-                tar.link(name, Files.readSymbolicLink(file).toString());
+                var link = new TarArchiveEntry(name, TarArchiveEntry.LF_SYMLINK);
+                link.setLinkName(Files.readSymbolicLink(file).toString());
+                add(tar, link, new byte[0]);
             } else {
                 try {
-                    tar.file(name, Files.readAllBytes(file));
+                    add(tar, new TarArchiveEntry(name), Files.readAllBytes(file));
                 } catch (NoSuchFileException gone) {
                     requirePassing(home, file, gone);
                 }
             }
         }
-        tar.end();
+        tar.finish();
         return bytes.toByteArray();
+    }
+
+    /// Adds an entry with a fixed mode and time, so that the same files always give the same bytes.
+    private static void add(TarArchiveOutputStream tar, TarArchiveEntry entry, byte[] content)
+            throws IOException {
+        entry.setMode(0600);
+        entry.setModTime(0);
+        entry.setSize(content.length);
+        tar.putArchiveEntry(entry);
+        tar.write(content);
+        tar.closeArchiveEntry();
     }
 
     /// Which version of a pair is the current one is told by a link.

@@ -2,16 +2,14 @@ package dev.quorate.backup.repository;
 
 import com.github.luben.zstd.ZstdIOException;
 import com.github.luben.zstd.ZstdInputStream;
+import com.google.common.io.ByteStreams;
 
 import dev.quorate.backup.catalog.Damage;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.DecryptionException;
-import dev.quorate.backup.format.ContentDigest;
 import dev.quorate.backup.format.DigestingInput;
-import dev.quorate.backup.format.DigestingOutput;
-import dev.quorate.backup.format.LimitedInput;
 import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.UnreadableException;
@@ -22,6 +20,8 @@ import dev.quorate.backup.snapshot.bolt.SnapshotException;
 import dev.quorate.backup.snapshot.bolt.TrailerRule;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.io.ContentDigest;
+import dev.quorate.io.DigestingOutput;
 
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -57,7 +57,7 @@ final class SnapshotDecoder {
     /// No more than tells that it is too long: a store may give without end.
     private DigestingInput stored(TransferListener listener) throws IOException {
         return new DigestingInput(
-                new LimitedInput(StoredInput.open(store, data, 0), manifest.stored().bytes() + 1),
+                ByteStreams.limit(StoredInput.open(store, data, 0), manifest.stored().bytes() + 1),
                 listener);
     }
 
@@ -79,7 +79,7 @@ final class SnapshotDecoder {
     ///
     /// @return what is wrong; what went to the sink is then to be thrown away
     Optional<Damage> copy(OutputStream sink, TransferListener listener) throws IOException {
-        var raw = new DigestingOutput(sink);
+        var raw = new DigestingOutput(sink::write);
         try (var stored = stored(listener)) {
             var broken = unpack(stored, raw);
             var there = stored.drain();
@@ -180,8 +180,7 @@ final class SnapshotDecoder {
                 : Optional.of(
                         Damage.of(
                                 data,
-                                ("it holds revision %d (compacted at %d), %d keys, HashKV %d; the"
-                                                + " manifest says %d (%d), %d, %d")
+                                "it holds revision %d (compacted at %d), %d keys, HashKV %d; the manifest says %d (%d), %d, %d"
                                         .formatted(
                                                 report.revision(),
                                                 report.compactRevision(),

@@ -11,7 +11,6 @@ import dev.quorate.backup.catalog.ManifestFormat;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.BackupId;
-import dev.quorate.backup.format.ContentDigest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ReadBackCheck;
 import dev.quorate.backup.format.SignedJson;
@@ -23,6 +22,7 @@ import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.PutResult;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.io.ContentDigest;
 
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,22 +1,13 @@
 package dev.quorate.backup.schedule;
 
-import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
+import dev.quorate.manager.json.RecordFile;
+import dev.quorate.manager.json.RecordLog;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.state.JsonFormat;
-import dev.quorate.manager.state.file.DurableFile;
 import dev.quorate.manager.state.file.FileClusterState;
 import dev.quorate.manager.state.file.FileStamp;
 
-import tools.jackson.core.JacksonException;
-
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +18,6 @@ import java.util.TreeMap;
 /// standing, which only the holder of its role writes; what persons told them; and all runs, of
 /// which the older half goes at a size.
 public record ScheduleRecords(FileClusterState home) {
-    private static final long BYTES_MAX = 1 << 20;
 
     record Orders(int format, Map<String, SchedulePause> orders) {}
 
@@ -58,7 +48,9 @@ public record ScheduleRecords(FileClusterState home) {
     }
 
     void write(JobType kind, ScheduleStatus standing) throws IOException {
-        write(standingFile(kind), standing);
+        new RecordFile<>(standingFile(kind), ScheduleStatus.class)
+                .createDirectory()
+                .write(standing);
     }
 
     SchedulePause order(JobType kind) throws IOException {
@@ -69,7 +61,7 @@ public record ScheduleRecords(FileClusterState home) {
     public void write(JobType kind, SchedulePause order) throws IOException {
         var orders = new TreeMap<>(orders());
         orders.put(kind.text(), order);
-        write(ordersFile(), new Orders(1, orders));
+        new RecordFile<>(ordersFile(), Orders.class).createDirectory().write(new Orders(1, orders));
     }
 
     private Map<String, SchedulePause> orders() throws IOException {
@@ -88,57 +80,17 @@ public record ScheduleRecords(FileClusterState home) {
 
     void append(JobRun run) throws IOException {
         try (var _ = home.appending()) {
-            var file = runsFile();
-            if (Files.exists(file) && Files.size(file) > BYTES_MAX) {
-                Files.move(file, olderRuns(), StandardCopyOption.REPLACE_EXISTING);
-            }
-            DurableFile.appendLine(file, JsonFormat.mapper().writeValueAsString(run));
+            runLog().append(run);
         }
     }
 
     /// Oldest first. A torn line is left out.
     public List<JobRun> runs() throws IOException {
-        var runs = new ArrayList<JobRun>();
-        for (var file : List.of(olderRuns(), runsFile())) {
-            if (Files.exists(file)) {
-                // What a crash has left of a line may end within a character.
-                new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
-                        .lines()
-                        .forEach(line -> parse(line).ifPresent(runs::add));
-            }
-        }
-        return runs;
-    }
-
-    private static Optional<JobRun> parse(String line) {
-        try {
-            return Optional.of(JsonFormat.mapper().readValue(line, JobRun.class));
-        } catch (JacksonException torn) {
-            return Optional.empty();
-        }
+        return runLog().read();
     }
 
     private static <T> Optional<T> read(Path file, Class<T> type) throws IOException {
-        try {
-            return Optional.of(JsonFormat.mapper().readValue(Files.readAllBytes(file), type));
-        } catch (NoSuchFileException none) {
-            return Optional.empty();
-        } catch (JacksonException damaged) {
-            throw new OperatorException(
-                    Failure.FAILED,
-                    ErrorCode.RECORD_DAMAGED,
-                    "%s is not readable: %s".formatted(file, damaged.getOriginalMessage()),
-                    "Nothing was changed.",
-                    "remove it; the schedule then begins anew: rm " + file,
-                    damaged);
-        }
-    }
-
-    private void write(Path file, Object content) throws IOException {
-        DurableFile.directory(records());
-        DurableFile.replace(
-                file,
-                JsonFormat.mapper().writerWithDefaultPrettyPrinter().writeValueAsBytes(content));
+        return new RecordFile<>(file, type).read("rm %s  # resets the schedule".formatted(file));
     }
 
     private Path standingFile(JobType kind) {
@@ -149,12 +101,8 @@ public record ScheduleRecords(FileClusterState home) {
         return records().resolve("schedule-orders.json");
     }
 
-    private Path runsFile() {
-        return records().resolve("runs.jsonl");
-    }
-
-    private Path olderRuns() {
-        return records().resolve("runs.jsonl.1");
+    private RecordLog<JobRun> runLog() {
+        return new RecordLog<>(records().resolve("runs.jsonl"), JobRun.class);
     }
 
     private Path records() {

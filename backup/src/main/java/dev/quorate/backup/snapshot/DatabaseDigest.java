@@ -5,9 +5,9 @@ import dev.quorate.backup.snapshot.bolt.Corruption;
 import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
 import dev.quorate.backup.snapshot.bolt.FileBytes;
 import dev.quorate.backup.snapshot.bolt.PageLayout;
+import dev.quorate.io.Sha256;
 
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Optional;
@@ -39,7 +39,7 @@ final class DatabaseDigest implements Callable<DatabaseDigest.Result> {
 
     @Override
     public Result call() throws InterruptedException {
-        var digest = sha256();
+        var digest = Sha256.newDigest();
         var checksum = new CRC32C();
         long usedBytes = container.meta().usedBytes();
         var early = new byte[0];
@@ -99,14 +99,6 @@ final class DatabaseDigest implements Callable<DatabaseDigest.Result> {
 
     private byte[] trailerAt(long offset) {
         return bytes.copy(offset, PageLayout.TRAILER_BYTES);
-    }
-
-    private static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
-        }
     }
 
     private static MessageDigest copyOf(MessageDigest digest) {

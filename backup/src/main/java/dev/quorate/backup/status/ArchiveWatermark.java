@@ -2,14 +2,10 @@ package dev.quorate.backup.status;
 
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.LocalSegment;
-import dev.quorate.manager.state.JsonFormat;
-import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.state.file.FileClusterState;
 
-import tools.jackson.core.JacksonException;
-
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -27,16 +23,7 @@ public record ArchiveWatermark(int format, String lineage, long revision, Option
     }
 
     public static Optional<ArchiveWatermark> read(Path spool) throws IOException {
-        if (!Files.exists(file(spool))) {
-            return Optional.empty();
-        }
-        try {
-            return Optional.of(
-                    JsonFormat.mapper()
-                            .readValue(Files.readAllBytes(file(spool)), ArchiveWatermark.class));
-        } catch (JacksonException unreadable) {
-            return Optional.empty();
-        }
+        return file(spool).readIfValid();
     }
 
     /// A store has given back a segment. Within a lineage its mark never goes back.
@@ -45,7 +32,7 @@ public record ArchiveWatermark(int format, String lineage, long revision, Option
         var before = read(spool).filter(mark -> mark.lineage().equals(here) && mark.isOf(store));
         if (before.isEmpty() || before.get().revision() < published.last()) {
             var mark = new ArchiveWatermark(FORMAT, here, published.last(), Optional.of(store));
-            DurableFile.replace(file(spool), JsonFormat.mapper().writeValueAsBytes(mark));
+            file(spool).write(mark);
         }
     }
 
@@ -59,7 +46,7 @@ public record ArchiveWatermark(int format, String lineage, long revision, Option
         return new LineageId(lineage);
     }
 
-    private static Path file(Path spool) {
-        return spool.resolve("archived.json");
+    private static RecordFile<ArchiveWatermark> file(Path spool) {
+        return new RecordFile<>(spool.resolve("archived.json"), ArchiveWatermark.class);
     }
 }

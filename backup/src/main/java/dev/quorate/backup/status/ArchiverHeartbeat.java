@@ -2,17 +2,10 @@ package dev.quorate.backup.status;
 
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.host.local.ProcessStart;
-import dev.quorate.manager.state.JsonFormat;
-import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.state.file.FileClusterState;
 
-import tools.jackson.core.JacksonException;
-
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -98,13 +91,7 @@ public record ArchiverHeartbeat(
 
     /// Empty when nothing was archived from here, or the note cannot be read.
     public static Optional<ArchiverHeartbeat> read(FileClusterState home) throws IOException {
-        try {
-            return Optional.of(
-                    JsonFormat.mapper()
-                            .readValue(Files.readAllBytes(file(home)), ArchiverHeartbeat.class));
-        } catch (NoSuchFileException | JacksonException none) {
-            return Optional.empty();
-        }
+        return file(home).readIfValid();
     }
 
     /// Whether an archiver runs that this is from. Of one in another container nothing but the time
@@ -124,15 +111,12 @@ public record ArchiverHeartbeat(
     }
 
     private static void write(FileClusterState home, ArchiverHeartbeat note) throws IOException {
-        var file = file(home);
-        DurableFile.directory(home.directory().resolve("records"));
-        var draft = file.resolveSibling(".archiver." + ProcessHandle.current().pid() + ".partial");
-        Files.write(draft, JsonFormat.mapper().writeValueAsBytes(note));
-        Files.move(
-                draft, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        file(home).createDirectory().writeWithoutSync(note);
     }
 
-    private static Path file(FileClusterState home) {
-        return home.directory().resolve("records").resolve("archiver.json");
+    private static RecordFile<ArchiverHeartbeat> file(FileClusterState home) {
+        return new RecordFile<>(
+                home.directory().resolve("records").resolve("archiver.json"),
+                ArchiverHeartbeat.class);
     }
 }

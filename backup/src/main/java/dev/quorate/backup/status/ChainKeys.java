@@ -4,8 +4,8 @@ import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.ChainKey;
 import dev.quorate.backup.log.segment.SegmentEncryption;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.state.file.DurableFile;
 import dev.quorate.manager.state.file.FileClusterState;
 
 import java.io.IOException;
@@ -71,8 +71,8 @@ public final class ChainKeys {
         var fresh = ChainKey.random();
         lines.add(HEX.formatHex(fresh.bytes()));
         lines.addAll(sorted());
-        DurableFile.directory(directory);
-        DurableFile.replace(
+        DurableFiles.directory(directory);
+        DurableFiles.replace(
                 file, (String.join("\n", lines) + "\n").getBytes(StandardCharsets.US_ASCII));
         return new SegmentEncryption(fresh, recipients);
     }

@@ -6,16 +6,12 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.JsonFormat;
-import dev.quorate.manager.state.file.DurableFile;
 import dev.quorate.manager.state.file.FileClusterState;
-
-import tools.jackson.core.JacksonException;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -94,7 +90,7 @@ public record LatestBackup(
                                 .filter(other -> !other.isIn(store))
                                 .limit(STORES_MAX)
                                 .toList());
-        DurableFile.replace(file(home), JsonFormat.mapper().writeValueAsBytes(latest));
+        file(home).write(latest);
     }
 
     private Stream<LatestBackup> ofAllStores() {
@@ -144,16 +140,7 @@ public record LatestBackup(
 
     /// Empty when none was taken, or what is known of it cannot be read.
     public static Optional<LatestBackup> read(FileClusterState home) throws IOException {
-        if (!Files.exists(file(home))) {
-            return Optional.empty();
-        }
-        try {
-            return Optional.of(
-                    JsonFormat.mapper()
-                            .readValue(Files.readAllBytes(file(home)), LatestBackup.class));
-        } catch (JacksonException unreadable) {
-            return Optional.empty();
-        }
+        return file(home).readIfValid();
     }
 
     /// Sees to it that a disk that is not mounted does not pass for a new store: its mount point is
@@ -188,7 +175,9 @@ public record LatestBackup(
         }
     }
 
-    private static Path file(FileClusterState home) {
-        return home.directory().resolve("records").resolve("last-backup.json");
+    private static RecordFile<LatestBackup> file(FileClusterState home) {
+        return new RecordFile<>(
+                home.directory().resolve("records").resolve("last-backup.json"),
+                LatestBackup.class);
     }
 }

@@ -8,16 +8,10 @@ import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.log.RecoveryWindow.Range;
 import dev.quorate.certs.VerifyingKey;
-import dev.quorate.manager.state.JsonFormat;
-import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.state.file.FileClusterState;
 
-import tools.jackson.core.JacksonException;
-
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -212,22 +206,17 @@ public record RepositorySummary(
     }
 
     public void write(FileClusterState home) throws IOException {
-        DurableFile.directory(home.directory().resolve("records"));
-        DurableFile.replace(file(home), JsonFormat.mapper().writeValueAsBytes(this));
+
+        file(home).createDirectory().write(this);
     }
 
     /// Empty when nobody asked yet, or what was answered cannot be read.
     public static Optional<RepositorySummary> read(FileClusterState home) throws IOException {
-        try {
-            return Optional.of(
-                    JsonFormat.mapper()
-                            .readValue(Files.readAllBytes(file(home)), RepositorySummary.class));
-        } catch (NoSuchFileException | JacksonException none) {
-            return Optional.empty();
-        }
+        return file(home).readIfValid();
     }
 
-    private static Path file(FileClusterState home) {
-        return home.directory().resolve("records").resolve("store.json");
+    private static RecordFile<RepositorySummary> file(FileClusterState home) {
+        return new RecordFile<>(
+                home.directory().resolve("records").resolve("store.json"), RepositorySummary.class);
     }
 }

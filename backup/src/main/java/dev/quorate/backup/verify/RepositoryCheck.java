@@ -20,7 +20,7 @@ import dev.quorate.backup.status.ChainKeys;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.verify.BackupVerifier.Verdict;
 import dev.quorate.certs.VerifyingKey;
-import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.state.file.FileClusterState;
 
 import java.io.IOException;
@@ -246,7 +246,7 @@ public final class RepositoryCheck {
                         .collect(Collectors.toSet());
         if (damagedFile().isPresent() && !now.equals(before)) {
             looker.before().pass();
-            DurableFile.replace(
+            DurableFiles.replace(
                     damagedFile().get(),
                     now.stream()
                             .map(key -> key + "\n")
@@ -265,7 +265,7 @@ public final class RepositoryCheck {
     private void rememberTurn(List<Entry> entries, int percent) throws IOException {
         if (known.turn().isPresent() && percent < VerificationSampler.WHOLE && !entries.isEmpty()) {
             looker.before().pass();
-            DurableFile.replace(
+            DurableFiles.replace(
                     known.turn().get(),
                     (entries.getLast().key().text() + "\n").getBytes(StandardCharsets.US_ASCII));
         }

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.backup.capture.DataLossHeuristics.Figures;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
-import dev.quorate.backup.format.ContentDigest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.spec.value.MemberId;
 

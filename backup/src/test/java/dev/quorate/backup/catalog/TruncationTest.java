@@ -8,7 +8,6 @@ import com.github.luben.zstd.Zstd;
 
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.AgeRecipients;
-import dev.quorate.backup.format.ContentDigest;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
@@ -19,6 +18,8 @@ import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.io.ContentDigest;
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.junit.jupiter.api.AfterEach;
@@ -161,7 +162,7 @@ class TruncationTest {
     }
 
     private static ContentDigest digest(byte[] content) {
-        var sha256 = ContentDigest.newSha256().digest(content);
+        var sha256 = Sha256.newDigest().digest(content);
         return new ContentDigest(HexFormat.of().formatHex(sha256), content.length);
     }
 

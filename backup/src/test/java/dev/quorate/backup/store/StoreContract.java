@@ -10,6 +10,7 @@ import com.github.luben.zstd.ZstdOutputStream;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.PutResult.AlreadyThere;
 import dev.quorate.backup.store.PutResult.Stored;
+import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.junit.jupiter.api.Tag;
@@ -77,7 +78,7 @@ public interface StoreContract {
 
             var result = store.put(key, ObjectSource.of(bytes), IF_ABSENT);
 
-            var expected = Measure.of(new ByteArrayInputStream(bytes));
+            var expected = ContentDigest.of(new ByteArrayInputStream(bytes));
             assertThat(result).isEqualTo(new Stored(length, expected.sha256()));
             assertThat(read(store, key)).isEqualTo(bytes);
             var found = store.find(key).orElseThrow();
@@ -295,7 +296,7 @@ public interface StoreContract {
                 var store = open()) {
             var result = StoreProcess.line(output, "RESULT").orElse("no result");
             try (var in = store.open(new ObjectKey("prod/data.zst"), 0)) {
-                var read = Measure.of(in);
+                var read = ContentDigest.of(in);
                 assertThat(read.bytes()).isEqualTo(bytes);
                 assertThat(result).isEqualTo("RESULT " + new Stored(bytes, read.sha256()));
             }

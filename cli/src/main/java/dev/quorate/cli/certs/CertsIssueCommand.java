@@ -14,8 +14,8 @@ import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.WaitOptions;
 import dev.quorate.cli.output.Document;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.file.DurableFile;
 
 import org.jspecify.annotations.Nullable;
 
@@ -122,9 +122,9 @@ public final class CertsIssueCommand extends BaseCommand {
     }
 
     private static void copy(Paths from, Paths to) throws IOException {
-        DurableFile.directory(Objects.requireNonNull(to.key().getParent()));
+        DurableFiles.directory(Objects.requireNonNull(to.key().getParent()));
         for (int i = 0; i < from.all().size(); i++) {
-            DurableFile.replace(to.all().get(i), Files.readAllBytes(from.all().get(i)));
+            DurableFiles.replace(to.all().get(i), Files.readAllBytes(from.all().get(i)));
         }
     }
 

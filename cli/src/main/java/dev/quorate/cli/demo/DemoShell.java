@@ -8,8 +8,8 @@ import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.ShutdownHook;
-import dev.quorate.manager.state.JsonFormat;
-import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.json.JsonFormat;
 
 import tools.jackson.databind.JsonNode;
 
@@ -174,7 +174,7 @@ final class DemoShell implements AutoCloseable {
         if (!directory.startsWith(home)) {
             throw new IllegalArgumentException(directory + " is not the demonstration's");
         }
-        DurableFile.deleteScratch(directory);
+        DurableFiles.deleteTree(directory);
     }
 
     /// What a command says on standard error, moved in.

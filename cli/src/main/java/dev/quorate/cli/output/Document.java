@@ -2,7 +2,7 @@ package dev.quorate.cli.output;
 
 import com.fasterxml.jackson.annotation.JsonValue;
 
-import dev.quorate.manager.state.JsonFormat;
+import dev.quorate.manager.json.JsonFormat;
 
 import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.Dump;

@@ -8,10 +8,10 @@ import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationEvidence;
-import dev.quorate.backup.format.ContentDigest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.cli.Shell;
+import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.restore.drill.LatestDrill;
 

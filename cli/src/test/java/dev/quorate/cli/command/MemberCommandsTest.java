@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.cli.Main;
 import dev.quorate.cli.Shell;
 import dev.quorate.cli.startup.TrainingCluster;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.plan.model.Intent;
@@ -15,7 +16,6 @@ import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.Journal;
-import dev.quorate.manager.state.file.DurableFile;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -206,7 +206,7 @@ class MemberCommandsTest {
 
     /// A directory that cannot be entered, and a port on which nobody answers.
     private HostSpec withDeadDisk(HostSpec host) throws IOException {
-        DurableFile.deleteScratch(host.dataDir());
+        DurableFiles.deleteTree(host.dataDir());
         Files.writeString(host.dataDir(), "");
         var closed =
                 FreePorts.of(shell.home())

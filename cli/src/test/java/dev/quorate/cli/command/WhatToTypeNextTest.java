@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Failure;
 import dev.quorate.cli.Shell;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.plan.model.Intent;
@@ -16,7 +17,6 @@ import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.ReconcileStatus;
-import dev.quorate.manager.state.file.DurableFile;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -219,7 +219,7 @@ class WhatToTypeNextTest {
         shell.found("broken");
         Files.writeString(shell.home().resolve("clusters/broken/cluster.yaml"), "colour: red");
         shell.found("gone");
-        DurableFile.deleteScratch(shell.home().resolve("clusters/gone/pki"));
+        DurableFiles.deleteTree(shell.home().resolve("clusters/gone/pki"));
 
         var list = shell.type("cluster", "list");
 

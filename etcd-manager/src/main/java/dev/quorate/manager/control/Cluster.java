@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.etcd.Etcd;
@@ -29,7 +30,6 @@ import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.file.DurableFile;
 import dev.quorate.manager.state.file.FileClusterState;
 import dev.quorate.manager.state.file.StateDirectory;
 
@@ -177,7 +177,7 @@ public final class Cluster implements AutoCloseable {
 
     /// Replaces the specification; the next operation converges on it.
     public void write(ClusterSpec spec) throws IOException {
-        DurableFile.replace(
+        DurableFiles.replace(
                 state.specFile(), SpecWriter.yaml(spec).getBytes(StandardCharsets.UTF_8));
     }
 

@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
@@ -13,7 +14,6 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.Journal.Operation;
-import dev.quorate.manager.state.file.DurableFile;
 import dev.quorate.manager.state.file.FileClusterState;
 import dev.quorate.manager.state.file.StateDirectory;
 
@@ -298,7 +298,7 @@ public final class ClusterRegistry {
     private FileClusterState record(ClusterSpec spec, String origin, Optional<Path> authorities)
             throws IOException {
         var cluster = home.newCluster(spec.name());
-        DurableFile.replace(
+        DurableFiles.replace(
                 cluster.specFile(), SpecWriter.yaml(spec).getBytes(StandardCharsets.UTF_8));
         if (authorities.isPresent()) {
             take(authorities.get(), cluster, spec);

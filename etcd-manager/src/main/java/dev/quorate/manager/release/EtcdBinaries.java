@@ -3,6 +3,7 @@ package dev.quorate.manager.release;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package dev.quorate.manager.release;
 
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.nio.file.Path;

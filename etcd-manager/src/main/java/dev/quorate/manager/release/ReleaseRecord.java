@@ -1,5 +1,6 @@
 package dev.quorate.manager.release;
 
+import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.io.IOException;
@@ -19,7 +20,7 @@ public record ReleaseRecord(
         String sourceDetail,
         String installedAt,
         Map<String, String> sha256) {
-    public static final String FILE_NAME = "release.json";
+    static final String FILE_NAME = "release.json";
 
     private static final int FORMAT = 1;
 
@@ -32,7 +33,7 @@ public record ReleaseRecord(
                 binaries.origin().label(),
                 binaries.detail(),
                 installedAt.toString(),
-                Json.names(binaries.digests()));
+                DigestNames.names(binaries.digests()));
     }
 
     /// What the record in a directory says; empty when there is none, or none that can be used: the
@@ -40,7 +41,8 @@ public record ReleaseRecord(
     public static Optional<EtcdBinaries> in(
             Path directory, EtcdVersion version, Platform platform) {
         try {
-            return Json.read(directory.resolve(FILE_NAME), ReleaseRecord.class)
+            return file(directory)
+                    .read()
                     .filter(r -> r.version.equals(version.toString()))
                     .filter(r -> platform.equals(new Platform(r.os, r.arch)))
                     .flatMap(r -> r.binaries(directory, version));
@@ -49,10 +51,19 @@ public record ReleaseRecord(
         }
     }
 
+    /// Returns the record's file in the directory of a release.
+    public static RecordFile<ReleaseRecord> file(Path directory) {
+        return new RecordFile<>(directory.resolve(FILE_NAME), ReleaseRecord.class);
+    }
+
     private Optional<EtcdBinaries> binaries(Path directory, EtcdVersion version) {
         return ReleaseOrigin.labelled(source)
                 .map(origin ->
                         new EtcdBinaries(
-                                version, directory, origin, sourceDetail, Json.digests(sha256)));
+                                version,
+                                directory,
+                                origin,
+                                sourceDetail,
+                                DigestNames.digests(sha256)));
     }
 }

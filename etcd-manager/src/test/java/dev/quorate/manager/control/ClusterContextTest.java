@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.control.Cluster.Request;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
-import dev.quorate.manager.release.Sha256;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;

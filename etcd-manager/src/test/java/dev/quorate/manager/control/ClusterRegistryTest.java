@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.local.FreePorts;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
@@ -12,7 +13,6 @@ import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.file.DurableFile;
 import dev.quorate.manager.state.file.StateDirectory;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -161,7 +161,7 @@ class ClusterRegistryTest {
     void aDrillOwnsItsPortsLikeAnyCluster() throws Exception {
         prepare();
         var drill = choosingTheSame().create("c", 1, EtcdVersion.DEFAULT, directory.resolve("d"));
-        var place = StateDirectory.open(DurableFile.directory(home.drills().resolve("c")));
+        var place = StateDirectory.open(DurableFiles.directory(home.drills().resolve("c")));
         new ClusterRegistry(place, InstantSource.system(), new Random(1))
                 .prepare(drill, "", Optional.empty())
                 .close();

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.OperatorException;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.manager.state.file.DurableFile;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -47,7 +47,7 @@ class SpecCacheTest {
     }
 
     private void write(String name, int port) throws IOException {
-        DurableFile.replace(file, yaml(name, port));
+        DurableFiles.replace(file, yaml(name, port));
     }
 
     private byte[] yaml(String name, int port) throws IOException {

@@ -1,5 +1,6 @@
 package dev.quorate.manager.release;
 
+import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
@@ -131,9 +132,6 @@ public final class Bench {
     }
 
     public static String digest(byte[] content) throws IOException {
-        try (var in = Sha256.digesting(new ByteArrayInputStream(content))) {
-            in.readAllBytes();
-            return Sha256.read(in).hex();
-        }
+        return ContentDigest.of(new ByteArrayInputStream(content)).sha256();
     }
 }

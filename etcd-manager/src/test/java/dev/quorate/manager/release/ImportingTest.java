@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.jspecify.annotations.Nullable;
@@ -89,7 +90,7 @@ class ImportingTest {
         var empty = Files.createDirectory(bench.directory("empty"));
 
         assertThat(refused(older, null)).hasMessageContaining("its etcd is 3.5.35, not 3.6.16");
-        assertThat(refused(text, null)).hasMessageContaining("not a sound .tar.gz archive");
+        assertThat(refused(text, null)).hasMessageContaining("not a valid .tar.gz archive");
         assertThat(refused(empty, null)).hasMessageContaining("has no executable etcd");
         assertThat(refused(empty, null).failure()).isEqualTo(Failure.BAD_INPUT);
         assertThat(bench.releases().find(WANTED)).isEmpty();

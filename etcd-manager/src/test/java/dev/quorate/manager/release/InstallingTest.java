@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;

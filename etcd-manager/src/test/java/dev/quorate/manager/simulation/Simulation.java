@@ -1,5 +1,6 @@
 package dev.quorate.manager.simulation;
 
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.apply.MemberFlags;
 import dev.quorate.manager.control.ClusterContext;
@@ -11,7 +12,6 @@ import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
-import dev.quorate.manager.release.Sha256;
 import dev.quorate.manager.simulation.Entry.Change;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;

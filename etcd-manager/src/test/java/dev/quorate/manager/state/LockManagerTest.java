@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.host.local.ProcessStart;
+import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.file.FileLockManager;
-import dev.quorate.manager.state.file.StateDirectory;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -49,19 +49,19 @@ class LockManagerTest {
     private void leave(
             long epoch, long pid, Optional<ProcessStart> started, String namespace, Instant beat)
             throws IOException {
-        StateDirectory.write(
-                file(epoch),
-                new Holder(
-                        "member replace",
-                        pid,
-                        Instant.EPOCH,
-                        started,
-                        Optional.of(namespace),
-                        "ann",
-                        false,
-                        epoch,
-                        beat,
-                        false));
+        new RecordFile<>(file(epoch), Holder.class)
+                .write(
+                        new Holder(
+                                "member replace",
+                                pid,
+                                Instant.EPOCH,
+                                started,
+                                Optional.of(namespace),
+                                "ann",
+                                false,
+                                epoch,
+                                beat,
+                                false));
         Files.setLastModifiedTime(file(epoch), FileTime.from(beat));
     }
 

@@ -3,8 +3,8 @@ package dev.quorate.restore.drill;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.local.EtcdProcesses;
-import dev.quorate.manager.state.file.DurableFile;
 import dev.quorate.manager.state.file.StateDirectory;
 
 import java.io.IOException;
@@ -77,7 +77,7 @@ final class DrillWorkspace implements AutoCloseable {
     }
 
     StateDirectory home() throws IOException {
-        return StateDirectory.open(DurableFile.directory(directory));
+        return StateDirectory.open(DurableFiles.directory(directory));
     }
 
     private void clear() throws IOException, InterruptedException {
@@ -89,7 +89,7 @@ final class DrillWorkspace implements AutoCloseable {
                     "Nothing else was changed.",
                     "end them, then run the same command again");
         }
-        DurableFile.deleteScratch(directory);
+        DurableFiles.deleteTree(directory);
     }
 
     @Override

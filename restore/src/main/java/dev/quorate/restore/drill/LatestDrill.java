@@ -1,15 +1,10 @@
 package dev.quorate.restore.drill;
 
 import dev.quorate.backup.catalog.DrillRecord;
-import dev.quorate.manager.state.JsonFormat;
-import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.state.file.FileClusterState;
 
-import tools.jackson.core.JacksonException;
-
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Map;
@@ -48,23 +43,17 @@ public record LatestDrill(
                         drill.took().millis(),
                         read(home).flatMap(LatestDrill::passedAt),
                         drill.revision());
-        DurableFile.directory(records(home));
-        DurableFile.replace(file(home), JsonFormat.mapper().writeValueAsBytes(latest));
+
+        file(home).createDirectory().write(latest);
     }
 
     /// Empty when none was held, or what is known of it cannot be read.
     public static Optional<LatestDrill> read(FileClusterState home) throws IOException {
-        try {
-            return Optional.of(
-                    JsonFormat.mapper()
-                            .readValue(Files.readAllBytes(file(home)), LatestDrill.class));
-        } catch (NoSuchFileException | JacksonException none) {
-            return Optional.empty();
-        }
+        return file(home).readIfValid();
     }
 
-    private static Path file(FileClusterState home) {
-        return records(home).resolve("last-drill.json");
+    private static RecordFile<LatestDrill> file(FileClusterState home) {
+        return new RecordFile<>(records(home).resolve("last-drill.json"), LatestDrill.class);
     }
 
     private static Path records(FileClusterState home) {

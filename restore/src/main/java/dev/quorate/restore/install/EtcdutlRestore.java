@@ -3,11 +3,11 @@ package dev.quorate.restore.install;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.host.local.EtcdProcesses;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
-import dev.quorate.manager.state.file.DurableFile;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -62,7 +62,7 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot) implements Re
         if (!new EtcdProcesses(directory).end(END_DEADLINE)) {
             throw failed(member, "the tool of an earlier run does not end");
         }
-        DurableFile.deleteScratch(directory);
+        DurableFiles.deleteTree(directory);
         Files.deleteIfExists(output(member, near));
     }
 

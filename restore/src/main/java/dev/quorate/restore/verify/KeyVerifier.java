@@ -1,6 +1,7 @@
 package dev.quorate.restore.verify;
 
 import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.etcd.grpc.KeyValueClient.Held;
@@ -10,7 +11,6 @@ import dev.quorate.restore.keys.BackupKeys;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Optional;
@@ -121,16 +121,8 @@ public final class KeyVerifier {
     /// another less do not cancel out.
     private static final class Sum {
         private final long[] parts = new long[HASH_LONGS];
-        private final MessageDigest sha256;
+        private final MessageDigest sha256 = Sha256.newDigest();
         private long keys;
-
-        Sum() {
-            try {
-                sha256 = MessageDigest.getInstance("SHA-256");
-            } catch (NoSuchAlgorithmException impossible) {
-                throw new IllegalStateException(impossible);
-            }
-        }
 
         void add(BackupKey key) {
             keys++;

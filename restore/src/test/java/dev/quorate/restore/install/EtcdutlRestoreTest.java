@@ -3,11 +3,11 @@ package dev.quorate.restore.install;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.OperatorException;
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
-import dev.quorate.manager.release.Sha256;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.junit.jupiter.api.Test;

@@ -10,7 +10,6 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationRecord;
-import dev.quorate.backup.format.ContentDigest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.VerificationLevel;
@@ -19,6 +18,7 @@ import dev.quorate.backup.log.LogCatalog.Unusable;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.verify.HighWatermark;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.spec.value.MemberId;
 
 import org.junit.jupiter.api.Test;

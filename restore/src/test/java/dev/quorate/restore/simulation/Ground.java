@@ -1,5 +1,6 @@
 package dev.quorate.restore.simulation;
 
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.observe.FanOut;
@@ -8,7 +9,6 @@ import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.file.DurableFile;
 import dev.quorate.manager.state.file.StateDirectory;
 
 import java.io.IOException;
@@ -89,7 +89,7 @@ final class Ground implements AutoCloseable {
     /// What the manager knows of a cluster beside its certificates and its specification.
     void forget(Site site) throws IOException {
         for (var known : List.of("records", "spool", "chains")) {
-            DurableFile.deleteScratch(site.cluster().state().directory().resolve(known));
+            DurableFiles.deleteTree(site.cluster().state().directory().resolve(known));
         }
         // Whoever does anything holds a role first, and finds or makes the place for that.
         var _ = site.cluster().state().locks();
@@ -113,6 +113,6 @@ final class Ground implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        DurableFile.deleteScratch(root);
+        DurableFiles.deleteTree(root);
     }
 }

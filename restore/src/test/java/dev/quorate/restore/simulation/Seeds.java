@@ -1,7 +1,7 @@
 package dev.quorate.restore.simulation;
 
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.simulation.Violation;
-import dev.quorate.manager.state.file.DurableFile;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -96,6 +96,6 @@ final class Seeds implements AutoCloseable {
     @Override
     public void close() throws IOException {
         signatures.close();
-        DurableFile.deleteScratch(directory);
+        DurableFiles.deleteTree(directory);
     }
 }

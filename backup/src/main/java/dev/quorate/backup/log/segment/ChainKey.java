@@ -1,6 +1,6 @@
 package dev.quorate.backup.log.segment;
 
-import dev.quorate.backup.format.ContentDigest;
+import dev.quorate.io.Sha256;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -64,7 +64,7 @@ public final class ChainKey {
         if (!keyed()) {
             return 0;
         }
-        var digest = ContentDigest.newSha256();
+        var digest = Sha256.newDigest();
         digest.update(NAME);
         digest.update(bytes);
         return ByteBuffer.wrap(digest.digest()).getLong() | 1;
@@ -99,7 +99,7 @@ public final class ChainKey {
     }
 
     Sum sum() {
-        return keyed() ? new Keyed(mac()) : new Plain(ContentDigest.newSha256());
+        return keyed() ? new Keyed(mac()) : new Plain(Sha256.newDigest());
     }
 
     private Mac mac() {

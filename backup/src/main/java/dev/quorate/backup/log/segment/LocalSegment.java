@@ -1,7 +1,7 @@
 package dev.quorate.backup.log.segment;
 
-import dev.quorate.backup.format.ContentDigest;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.io.ContentDigest;
 
 import java.nio.file.Path;
 import java.time.Instant;

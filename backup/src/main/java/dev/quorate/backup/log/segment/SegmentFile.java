@@ -1,13 +1,13 @@
 package dev.quorate.backup.log.segment;
 
 import com.github.luben.zstd.ZstdInputStream;
+import com.google.common.io.ByteStreams;
 
 import dev.quorate.backup.encryption.AgeIdentities;
-import dev.quorate.backup.format.ContentDigest;
-import dev.quorate.backup.format.LimitedInput;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.SegmentException.Kind;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.io.ContentDigest;
 
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
@@ -181,7 +181,7 @@ public final class SegmentFile {
             if (segment.seal().isEmpty()) {
                 return SegmentCursor.over(segment, ChainKey.NONE, unpacked(rest), channel);
             }
-            var sealed = new LimitedInput(rest, footerAt - bodyAt);
+            var sealed = ByteStreams.limit(rest, footerAt - bodyAt);
             var body = unpacked(EncryptedBody.open(sealed, segment, identities));
             return SegmentCursor.over(segment, EncryptedBody.key(body, segment), body, channel);
         } catch (IOException | RuntimeException e) {

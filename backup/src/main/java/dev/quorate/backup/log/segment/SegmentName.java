@@ -1,6 +1,6 @@
 package dev.quorate.backup.log.segment;
 
-import dev.quorate.backup.format.ContentDigest;
+import dev.quorate.io.ContentDigest;
 
 import java.util.Optional;
 import java.util.regex.Pattern;

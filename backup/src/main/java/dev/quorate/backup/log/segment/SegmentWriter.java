@@ -1,15 +1,16 @@
 package dev.quorate.backup.log.segment;
 
-import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.github.luben.zstd.ZstdOutputStream;
 
-import dev.quorate.backup.format.ContentDigest;
 import dev.quorate.backup.log.segment.ActiveSegment.Surroundings;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.io.ContentDigest;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.io.Sha256;
 
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
@@ -21,7 +22,6 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -82,9 +82,10 @@ final class SegmentWriter {
             FileChannel tail, long from, long to, Draft draft, CRC32C read, OptionalLong expected)
             throws IOException {
         var partial = directory.resolve(UUID.randomUUID() + ".partial");
-        var ownerOnly =
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
-        try (var file = FileChannel.open(partial, Set.of(CREATE_NEW, READ, WRITE), ownerOnly)) {
+
+        try (var file =
+                FileChannel.open(
+                        partial, Set.of(CREATE_NEW, READ, WRITE), DurableFiles.OWNER_FILE)) {
             int headerBytes = header(draft, 0).encode().length;
             file.position(headerBytes);
             long bodyBytes = writeBody(tail, from, to, draft.leases(), file, read);
@@ -102,10 +103,7 @@ final class SegmentWriter {
             var stored = new ContentDigest(digest(file, file.size()).hex(), file.size());
             var name = SegmentName.of(signed, stored);
             var target = directory.resolve(name.toString());
-            Files.move(partial, target, ATOMIC_MOVE);
-            try (var parent = FileChannel.open(directory, READ)) {
-                parent.force(true);
-            }
+            DurableFiles.rename(partial, target);
             return new LocalSegment(target, name, signed, stored);
         } finally {
             Files.deleteIfExists(partial);
@@ -217,7 +215,7 @@ final class SegmentWriter {
     }
 
     static ChainHash digest(FileChannel file, long bytes) throws IOException {
-        var digest = ContentDigest.newSha256();
+        var digest = Sha256.newDigest();
         var buffer = ByteBuffer.allocate(BUFFER_BYTES);
         for (long at = 0; at < bytes; ) {
             buffer.clear().limit((int) Math.min(buffer.capacity(), bytes - at));

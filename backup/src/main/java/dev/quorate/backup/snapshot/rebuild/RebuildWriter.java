@@ -7,6 +7,7 @@ import dev.quorate.backup.snapshot.bolt.TrailerRule;
 import dev.quorate.backup.snapshot.mvcc.Compaction;
 import dev.quorate.backup.snapshot.mvcc.RebuildException;
 import dev.quorate.backup.snapshot.mvcc.RebuildException.Reason;
+import dev.quorate.io.DurableFiles;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -16,7 +17,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.HexFormat;
 import java.util.Objects;
@@ -47,8 +47,7 @@ final class RebuildWriter {
             source.requireUnchanged();
             var report = readBack(partial, database.entries());
             append(partial, HexFormat.of().parseHex(report.sha256()));
-            Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
-            sync(directory);
+            DurableFiles.rename(partial, target);
             return database.result(target, report.withTrailer());
         } catch (ClosedByInterruptException e) {
             // Clears the mark that came with it, as every interruption does.
@@ -106,13 +105,6 @@ final class RebuildWriter {
             for (var bytes = ByteBuffer.wrap(trailer); bytes.hasRemaining(); ) {
                 channel.write(bytes);
             }
-            channel.force(true);
-        }
-    }
-
-    /// Makes the new name durable.
-    private static void sync(Path directory) throws IOException {
-        try (var channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }
     }

@@ -3,31 +3,20 @@ package dev.quorate.backup.store.fs;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import dev.quorate.backup.store.ObjectKey;
-import dev.quorate.manager.state.file.DurableFile;
+import dev.quorate.io.DurableFiles;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 
 /// The files and directories below a store's root: private to their user, durable once made, and
 /// never outside of the root.
 public final class DirectoryFiles {
-    private static final FileAttribute<Set<PosixFilePermission>> PRIVATE_DIRECTORY =
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
-    private static final FileAttribute<Set<PosixFilePermission>> PRIVATE_FILE =
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
 
     private final Path root;
 
@@ -59,7 +48,7 @@ public final class DirectoryFiles {
         }
         try {
             createDirectory(root);
-            DurableFile.giveToOwner(root);
+            DurableFiles.giveToOwner(root);
         } catch (IOException e) {
             throw DirectoryFailures.of(e, root);
         }
@@ -107,7 +96,7 @@ public final class DirectoryFiles {
                     directory != null && !directory.equals(root);
                     directory = directory.getParent()) {
                 Files.delete(directory);
-                syncParent(directory);
+                DurableFiles.syncParent(directory);
             }
         } catch (DirectoryNotEmptyException | NoSuchFileException _) {
             // Another object lies in it, or somebody else tidied up as well.
@@ -116,27 +105,12 @@ public final class DirectoryFiles {
 
     static void createDirectory(Path directory) throws IOException {
         try {
-            Files.createDirectory(directory, PRIVATE_DIRECTORY);
-            syncParent(directory);
+            Files.createDirectory(directory, DurableFiles.OWNER_DIRECTORY);
+            DurableFiles.syncParent(directory);
         } catch (FileAlreadyExistsException _) {
             if (!Files.isDirectory(directory, NOFOLLOW_LINKS)) {
                 throw DirectoryFailures.inTheWay(directory, "not a directory");
             }
-        }
-    }
-
-    static FileChannel createFile(Path file) throws IOException {
-        return FileChannel.open(
-                file,
-                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                PRIVATE_FILE);
-    }
-
-    /// A name is durable only when its directory is.
-    static void syncParent(Path file) throws IOException {
-        var directory = Objects.requireNonNull(file.getParent());
-        try (var channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
         }
     }
 }

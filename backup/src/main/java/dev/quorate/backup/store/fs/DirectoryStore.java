@@ -4,7 +4,6 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.KeyPrefix;
-import dev.quorate.backup.store.Measure;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
@@ -14,6 +13,8 @@ import dev.quorate.backup.store.PutResult.Stored;
 import dev.quorate.backup.store.StoreCapabilities;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.StoredObject;
+import dev.quorate.io.ContentDigest;
+import dev.quorate.io.DurableFiles;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,7 +77,7 @@ public final class DirectoryStore implements BackupStore {
     }
 
     private PutResult publish(
-            PartialFile partial, ObjectKey key, Measure measure, PutCondition condition)
+            PartialFile partial, ObjectKey key, ContentDigest measure, PutCondition condition)
             throws IOException {
         for (var attempt = 0; attempt < PUBLISH_ATTEMPTS_MAX; attempt++) {
             var target = files.locate(key);
@@ -86,7 +87,7 @@ public final class DirectoryStore implements BackupStore {
                     case IF_ABSENT -> partial.link(target);
                     case ALWAYS -> partial.replace(target);
                 }
-                DirectoryFiles.syncParent(target);
+                DurableFiles.syncParent(target);
                 return new Stored(measure.bytes(), measure.sha256());
             } catch (FileAlreadyExistsException _) {
                 var found = compare(key, target, measure);
@@ -103,7 +104,7 @@ public final class DirectoryStore implements BackupStore {
     }
 
     /// Empty when the object was deleted meanwhile.
-    private Optional<PutResult> compare(ObjectKey key, Path target, Measure measure)
+    private Optional<PutResult> compare(ObjectKey key, Path target, ContentDigest measure)
             throws IOException {
         var existing = find(key);
         if (existing.isEmpty()) {
@@ -113,11 +114,11 @@ public final class DirectoryStore implements BackupStore {
             return Optional.of(new AlreadyThere(existing.get()));
         }
         try (var in = open(key, 0)) {
-            if (!Measure.of(in).equals(measure)) {
+            if (!ContentDigest.of(in).equals(measure)) {
                 return Optional.of(new AlreadyThere(existing.get()));
             }
             // Its writer may have died before it made the name durable.
-            DirectoryFiles.syncParent(target);
+            DurableFiles.syncParent(target);
             return Optional.of(new Stored(measure.bytes(), measure.sha256()));
         } catch (NoSuchFileException _) {
             return Optional.empty();
@@ -188,7 +189,7 @@ public final class DirectoryStore implements BackupStore {
         var path = files.locate(key);
         try {
             Files.deleteIfExists(path);
-            DirectoryFiles.syncParent(path);
+            DurableFiles.syncParent(path);
             files.deleteEmptyParents(path);
         } catch (NoSuchFileException e) {
             LOG.atDebug()

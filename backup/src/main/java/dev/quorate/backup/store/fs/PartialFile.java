@@ -2,9 +2,10 @@ package dev.quorate.backup.store.fs;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
-import dev.quorate.backup.store.Measure;
-import dev.quorate.backup.store.MeasuredOutput;
 import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.io.ContentDigest;
+import dev.quorate.io.DigestingOutput;
+import dev.quorate.io.DurableFiles;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,20 +33,20 @@ final class PartialFile implements AutoCloseable {
     }
 
     /// Writes all of it and makes it durable.
-    Measure write(ObjectSource source) throws IOException, InterruptedException {
+    ContentDigest write(ObjectSource source) throws IOException, InterruptedException {
         try (var channel = create()) {
             var out =
-                    new MeasuredOutput(
+                    new DigestingOutput(
                             (bytes, offset, length) -> append(channel, bytes, offset, length));
             source.writeTo(out);
             force(channel);
-            return out.measure();
+            return out.digest();
         }
     }
 
     private FileChannel create() throws IOException {
         try {
-            return DirectoryFiles.createFile(path);
+            return DurableFiles.create(path);
         } catch (IOException e) {
             throw DirectoryFailures.of(e, root);
         }

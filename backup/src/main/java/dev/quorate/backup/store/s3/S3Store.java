@@ -5,8 +5,6 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.KeyPrefix;
-import dev.quorate.backup.store.Measure;
-import dev.quorate.backup.store.MeasuredOutput;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
@@ -16,6 +14,8 @@ import dev.quorate.backup.store.PutResult.Stored;
 import dev.quorate.backup.store.StoreCapabilities;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.StoredObject;
+import dev.quorate.io.ContentDigest;
+import dev.quorate.io.DigestingOutput;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.IOException;
@@ -60,10 +60,10 @@ public final class S3Store implements BackupStore {
             throws IOException, InterruptedException {
         reach();
         try (var upload = new S3Upload(bucket, key.text(), settings, stale)) {
-            var out = new MeasuredOutput(upload);
+            var out = new DigestingOutput(upload);
             source.writeTo(out);
             upload.finish();
-            var measure = out.measure();
+            var measure = out.digest();
             return switch (condition) {
                 case ALWAYS -> replace(upload, key, measure);
                 case IF_ABSENT -> putIfAbsent(upload, key, measure);
@@ -71,7 +71,8 @@ public final class S3Store implements BackupStore {
         }
     }
 
-    private PutResult replace(S3Upload upload, ObjectKey key, Measure measure) throws IOException {
+    private PutResult replace(S3Upload upload, ObjectKey key, ContentDigest measure)
+            throws IOException {
         if (upload.publish(false) == WriteOutcome.GONE
                 && !compare(key, measure).filter(Stored.class::isInstance).isPresent()) {
             throw vanished(key);
@@ -79,7 +80,7 @@ public final class S3Store implements BackupStore {
         return stored(measure);
     }
 
-    private PutResult putIfAbsent(S3Upload upload, ObjectKey key, Measure measure)
+    private PutResult putIfAbsent(S3Upload upload, ObjectKey key, ContentDigest measure)
             throws IOException {
         var conditions = upload.inParts() ? probe.ofMultipart() : probe.ofPut();
         return switch (conditions) {
@@ -88,7 +89,7 @@ public final class S3Store implements BackupStore {
         };
     }
 
-    private PutResult publishIfAbsent(S3Upload upload, ObjectKey key, Measure measure)
+    private PutResult publishIfAbsent(S3Upload upload, ObjectKey key, ContentDigest measure)
             throws IOException {
         for (var attempt = 0; attempt < CONFLICT_ATTEMPTS_MAX; attempt++) {
             switch (upload.publish(true)) {
@@ -116,7 +117,7 @@ public final class S3Store implements BackupStore {
     }
 
     /// The best that can be done on a server without conditions.
-    private PutResult lookAndPublish(S3Upload upload, ObjectKey key, Measure measure)
+    private PutResult lookAndPublish(S3Upload upload, ObjectKey key, ContentDigest measure)
             throws IOException {
         var before = compare(key, measure);
         if (before.isPresent()) {
@@ -127,7 +128,7 @@ public final class S3Store implements BackupStore {
     }
 
     /// Whether what is there is what was sent; empty when nothing is there.
-    private Optional<PutResult> compare(ObjectKey key, Measure measure) throws IOException {
+    private Optional<PutResult> compare(ObjectKey key, ContentDigest measure) throws IOException {
         var existing = find(key);
         if (existing.isEmpty()) {
             return Optional.empty();
@@ -137,7 +138,7 @@ public final class S3Store implements BackupStore {
         }
         try (var in = open(key, 0)) {
             return Optional.of(
-                    Measure.of(in).equals(measure)
+                    ContentDigest.of(in).equals(measure)
                             ? stored(measure)
                             : new AlreadyThere(existing.get()));
         } catch (NoSuchFileException _) {
@@ -145,7 +146,7 @@ public final class S3Store implements BackupStore {
         }
     }
 
-    private static Stored stored(Measure measure) {
+    private static Stored stored(ContentDigest measure) {
         return new Stored(measure.bytes(), measure.sha256());
     }
 

@@ -1,7 +1,7 @@
 package dev.quorate.backup.store.s3;
 
-import dev.quorate.backup.store.ByteSink;
 import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.io.ByteSink;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

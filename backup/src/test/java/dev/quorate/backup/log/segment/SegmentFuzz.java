@@ -5,13 +5,13 @@ import com.github.luben.zstd.ZstdOutputStream;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.encryption.AgeIdentities;
-import dev.quorate.backup.format.ContentDigest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.repository.AgeTestKeys;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
 import dev.quorate.backup.snapshot.mvcc.KeyValue;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
 
 import java.io.ByteArrayOutputStream;
@@ -200,7 +200,7 @@ public final class SegmentFuzz {
         object.order(ByteOrder.BIG_ENDIAN)
                 .put(at + HEAD_BYTES, SegmentFormat.FOOTER_MAGIC)
                 .putLong(digestAt - 2 * Long.BYTES, bytes.length)
-                .put(digestAt, ContentDigest.newSha256().digest(Arrays.copyOf(bytes, at)))
+                .put(digestAt, Sha256.newDigest().digest(Arrays.copyOf(bytes, at)))
                 .put(signerAt - 1, (byte) SIGNER_BYTES)
                 .put(signerAt, KEY.verifyingKey().encoded());
         object.put(signatureAt, KEY.sign(Arrays.copyOfRange(bytes, at + HEAD_BYTES, signatureAt)))
@@ -251,7 +251,7 @@ public final class SegmentFuzz {
         int footerBytes = SegmentFooter.encode(draft, footerAt, KEY).length;
         var object = ByteBuffer.allocate((int) footerAt + footerBytes);
         object.put(header(draft, object.capacity())).put(packed.toByteArray());
-        var digest = ContentDigest.newSha256();
+        var digest = Sha256.newDigest();
         digest.update(object.array(), 0, object.position());
         var signed = draft.with(object.capacity(), ChainHash.of(digest.digest()));
         return object.put(SegmentFooter.encode(signed, footerAt, KEY)).array();

@@ -5,6 +5,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.HostFacts;
 
 import java.io.IOException;
@@ -41,7 +42,7 @@ final class DataInstaller {
             }
             createDataDirectory(paths);
             if (Files.getFileStore(prepared).equals(Files.getFileStore(paths.dataDir()))) {
-                DurableFile.rename(prepared, paths.member());
+                DurableFiles.rename(prepared, paths.member());
             } else {
                 copy(prepared, paths);
             }
@@ -50,8 +51,8 @@ final class DataInstaller {
 
     private static void createDataDirectory(MemberPaths paths) throws IOException {
         if (!Files.isDirectory(paths.dataDir())) {
-            Files.createDirectory(paths.dataDir(), DurableFile.OWNER_DIRECTORY);
-            DurableFile.syncParent(paths.dataDir());
+            Files.createDirectory(paths.dataDir(), DurableFiles.OWNER_DIRECTORY);
+            DurableFiles.syncParent(paths.dataDir());
         }
     }
 
@@ -59,9 +60,9 @@ final class DataInstaller {
         var partial = paths.dataDir().resolve(PARTIAL);
         if (Files.exists(partial, NOFOLLOW_LINKS)) {
             // An interrupted copy of something that still exists in whole.
-            FileTree.delete(partial);
+            DurableFiles.deleteTree(partial);
         }
         FileTree.copyDurably(prepared, partial);
-        DurableFile.rename(partial, paths.member());
+        DurableFiles.rename(partial, paths.member());
     }
 }

@@ -3,6 +3,7 @@ package dev.quorate.manager.host.local;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.io.DurableFiles;
 
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
@@ -30,7 +31,7 @@ final class DirectoryLock implements AutoCloseable {
     static DirectoryLock take(MemberPaths paths, String intention) throws IOException {
         Files.createDirectories(paths.parent());
         try {
-            Files.createFile(paths.lock(), DurableFile.OWNER_FILE);
+            Files.createFile(paths.lock(), DurableFiles.OWNER_FILE);
         } catch (FileAlreadyExistsException _) {
             // It stays for ever: removing a lock file lets two hold it.
         }

@@ -1,6 +1,6 @@
 package dev.quorate.manager.host.local;
 
-import dev.quorate.manager.host.Await;
+import dev.quorate.Await;
 
 import java.io.IOException;
 import java.nio.file.Path;

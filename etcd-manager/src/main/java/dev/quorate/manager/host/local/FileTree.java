@@ -2,15 +2,14 @@ package dev.quorate.manager.host.local;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
+import dev.quorate.io.DurableFiles;
+
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SecureDirectoryStream;
 import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.util.Objects;
 
 /// Whole directories. No symbolic link is ever followed.
 final class FileTree {
@@ -32,7 +31,7 @@ final class FileTree {
                 (file, attributes) -> {
                     var target = to.resolve(from.relativize(file));
                     if (attributes.isDirectory()) {
-                        Files.createDirectory(target, DurableFile.OWNER_DIRECTORY);
+                        Files.createDirectory(target, DurableFiles.OWNER_DIRECTORY);
                     } else {
                         Files.copy(file, target, NOFOLLOW_LINKS);
                     }
@@ -41,37 +40,10 @@ final class FileTree {
                 to,
                 (file, attributes) -> {
                     if (!attributes.isSymbolicLink()) {
-                        DurableFile.sync(file);
+                        DurableFiles.sync(file);
                     }
                 });
-        DurableFile.syncParent(to);
-    }
-
-    /// Deletes a directory and what is in it. Every step goes through the open parent, so that a
-    /// name that is swapped for a symbolic link meanwhile leads nowhere.
-    static void delete(Path directory) throws IOException {
-        var parent = Objects.requireNonNull(directory.getParent(), "never the root");
-        var name = Objects.requireNonNull(directory.getFileName(), "never the root");
-        try (var stream = Files.newDirectoryStream(parent)) {
-            if (!(stream instanceof SecureDirectoryStream<Path> secure)) {
-                throw new IllegalStateException("this JVM's file systems cannot delete safely");
-            }
-            delete(secure, name);
-        }
-    }
-
-    private static void delete(SecureDirectoryStream<Path> parent, Path name) throws IOException {
-        var view = parent.getFileAttributeView(name, BasicFileAttributeView.class, NOFOLLOW_LINKS);
-        if (!view.readAttributes().isDirectory()) {
-            parent.deleteFile(name);
-            return;
-        }
-        try (var directory = parent.newDirectoryStream(name, NOFOLLOW_LINKS)) {
-            for (var entry : directory) {
-                delete(directory, Objects.requireNonNull(entry.getFileName()));
-            }
-        }
-        parent.deleteDirectory(name);
+        DurableFiles.syncParent(to);
     }
 
     private static void walk(Path directory, Visit visit) throws IOException {

@@ -3,6 +3,7 @@ package dev.quorate.manager.host.local;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.IdentityFormat;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberRecord;
@@ -103,7 +104,7 @@ public final class IdentityFile {
                             "use that Quorate, or a newer one; this is `quorate version`");
         }
         Files.createDirectories(file.toAbsolutePath().getParent());
-        DurableFile.replace(file, IdentityFormat.write(identity));
+        DurableFiles.replace(file, IdentityFormat.write(identity));
     }
 
     private static OperatorException refused(

@@ -5,6 +5,8 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import dev.quorate.io.DurableFiles;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -41,7 +43,7 @@ final class MemberLog {
             Files.move(file, previous, StandardCopyOption.ATOMIC_MOVE);
         }
         try {
-            Files.createFile(file, DurableFile.OWNER_FILE);
+            Files.createFile(file, DurableFiles.OWNER_FILE);
         } catch (FileAlreadyExistsException _) {
             // It is appended to.
         }
@@ -66,7 +68,7 @@ final class MemberLog {
                         FileChannel.open(
                                 previous,
                                 Set.of(CREATE, TRUNCATE_EXISTING, WRITE),
-                                DurableFile.OWNER_FILE)) {
+                                DurableFiles.OWNER_FILE)) {
             var end = size();
             var copied = end - ROTATE_ABOVE_BYTES;
             while (copied < end) {

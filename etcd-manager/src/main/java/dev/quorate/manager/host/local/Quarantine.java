@@ -5,6 +5,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.QuarantineName;
 import dev.quorate.manager.host.QuarantinedData;
 
@@ -84,15 +85,15 @@ final class Quarantine {
             var aside = unfinished.isPresent() ? unfinished.get() : make(paths, reason);
             done.accept(Step.DIRECTORY_MADE);
             if (record.length > 0) {
-                DurableFile.replace(aside.resolve(RECORD), record);
+                DurableFiles.replace(aside.resolve(RECORD), record);
             }
             done.accept(Step.RECORD_COPIED);
             if (hasData) {
-                DurableFile.rename(paths.member(), aside.resolve(MEMBER));
+                DurableFiles.rename(paths.member(), aside.resolve(MEMBER));
             }
             done.accept(Step.DATA_MOVED);
             if (Files.deleteIfExists(paths.identityRecord())) {
-                DurableFile.syncParent(paths.identityRecord());
+                DurableFiles.syncParent(paths.identityRecord());
             }
             done.accept(Step.RECORD_REMOVED);
             return Optional.of(aside);
@@ -135,8 +136,8 @@ final class Quarantine {
         if (user.isPresent()) {
             throw inUse(directory, user.get(), "delete it", end(user.get()));
         }
-        FileTree.delete(directory);
-        DurableFile.sync(paths.dataDir());
+        DurableFiles.deleteTree(directory);
+        DurableFiles.sync(paths.dataDir());
     }
 
     /// The aside that an interrupted call has made. Without data it was interrupted before the move
@@ -157,17 +158,17 @@ final class Quarantine {
 
     private Path make(MemberPaths paths, String reason) throws IOException {
         var fresh = !Files.exists(paths.dataDir());
-        Files.createDirectories(paths.dataDir(), DurableFile.OWNER_DIRECTORY);
+        Files.createDirectories(paths.dataDir(), DurableFiles.OWNER_DIRECTORY);
         if (fresh) {
-            DurableFile.syncParent(paths.dataDir());
+            DurableFiles.syncParent(paths.dataDir());
         }
         var name = QuarantineName.of(time.instant(), reason);
         var directory = paths.dataDir().resolve(name.toString());
         for (var number = 2; Files.exists(directory, NOFOLLOW_LINKS); number++) {
             directory = paths.dataDir().resolve(name.numbered(number).toString());
         }
-        Files.createDirectory(directory, DurableFile.OWNER_DIRECTORY);
-        DurableFile.syncParent(directory);
+        Files.createDirectory(directory, DurableFiles.OWNER_DIRECTORY);
+        DurableFiles.syncParent(directory);
         return directory;
     }
 

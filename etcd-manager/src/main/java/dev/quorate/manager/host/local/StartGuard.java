@@ -1,9 +1,11 @@
 package dev.quorate.manager.host.local;
 
+import dev.quorate.Await;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.host.Await;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.host.Host.LaunchSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -13,8 +15,6 @@ import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -155,11 +155,14 @@ final class StartGuard {
 
     private Path script() throws IOException {
         var content = resource();
-        var digest = HexFormat.of().formatHex(sha256(content)).substring(0, DIGEST_DIGITS);
+        var digest =
+                HexFormat.of()
+                        .formatHex(Sha256.newDigest().digest(content))
+                        .substring(0, DIGEST_DIGITS);
         var script = directory.resolve(FILE_PREFIX + digest + ".sh");
         if (!Files.isRegularFile(script) || !Arrays.equals(Files.readAllBytes(script), content)) {
-            Files.createDirectories(directory, DurableFile.OWNER_DIRECTORY);
-            DurableFile.replace(script, content);
+            Files.createDirectories(directory, DurableFiles.OWNER_DIRECTORY);
+            DurableFiles.replace(script, content);
         }
         return script.toAbsolutePath();
     }
@@ -169,14 +172,6 @@ final class StartGuard {
             return Objects.requireNonNull(in, RESOURCE).readAllBytes();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        }
-    }
-
-    private static byte[] sha256(byte[] content) {
-        try {
-            return MessageDigest.getInstance("SHA-256").digest(content);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JVM has SHA-256", e);
         }
     }
 

@@ -1,5 +1,8 @@
 package dev.quorate.manager.plan.model;
 
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonTypeName;
+
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.List;
@@ -7,8 +10,10 @@ import java.util.Optional;
 
 /// What a person, or the daemon, asked for: the argument of an operation that neither the
 /// specification nor observation can show.
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
 public sealed interface Intent {
     /// @param incarnation fresh and random: the cluster's token in etcd
+    @JsonTypeName("Create")
     record Create(String incarnation, List<Placement> placements) implements Intent {
         public Create {
             placements = List.copyOf(placements);
@@ -16,6 +21,7 @@ public sealed interface Intent {
     }
 
     /// Placements whose data a restore has rebuilt.
+    @JsonTypeName("Restore")
     record Restore(String incarnation, List<Placement> placements) implements Intent {
         public Restore {
             placements = List.copyOf(placements);
@@ -25,6 +31,7 @@ public sealed interface Intent {
     /// Make the cluster what its specification says: start, replace what is lost, scale.
     ///
     /// @param onto the host of a member that is one more; empty for the first that fits
+    @JsonTypeName("Reconcile")
     record Reconcile(Optional<String> onto) implements Intent {
         public Reconcile() {
             this(Optional.empty());
@@ -33,19 +40,24 @@ public sealed interface Intent {
 
     /// Do what is safe to do unasked: start what ended, replace what is lost, finish what was
     /// begun.
+    @JsonTypeName("Repair")
     record Repair() implements Intent {}
 
     /// Like [Reconcile], and `victim` has to go and be replaced whatever its state.
     ///
     /// @param onto the host of the new member; empty for the victim's own or the first that fits
+    @JsonTypeName("Replace")
     record Replace(MemberId victim, Optional<String> onto) implements Intent {}
 
     /// Remove this very member; the specification's count is lowered already.
+    @JsonTypeName("Remove")
     record Remove(MemberId victim) implements Intent {}
 
     /// Give this learner its vote, whoever added it.
+    @JsonTypeName("Promote")
     record Promote(MemberId learner) implements Intent {}
 
+    @JsonTypeName("Start")
     record Start(List<String> hosts) implements Intent {
         public Start {
             hosts = List.copyOf(hosts);
@@ -53,6 +65,7 @@ public sealed interface Intent {
     }
 
     /// @param accepted whether a loss of the quorum by it is accepted by name
+    @JsonTypeName("Stop")
     record Stop(List<String> hosts, boolean accepted) implements Intent {
         public Stop {
             hosts = List.copyOf(hosts);
@@ -60,6 +73,7 @@ public sealed interface Intent {
     }
 
     /// @param accepted whether an outage of a sole voter is accepted
+    @JsonTypeName("Restart")
     record Restart(List<String> hosts, boolean accepted) implements Intent {
         public Restart {
             hosts = List.copyOf(hosts);
@@ -68,9 +82,11 @@ public sealed interface Intent {
 
     /// @param from the leader when it was asked for
     /// @param to empty for any healthy follower
+    @JsonTypeName("MoveLeader")
     record MoveLeader(MemberId from, Optional<MemberId> to) implements Intent {}
 
     /// Stop all members and set their data aside.
+    @JsonTypeName("Destroy")
     record Destroy() implements Intent {}
 
     /// The first members of the cluster that it founds; none where there is a cluster already.

@@ -1,5 +1,8 @@
 package dev.quorate.manager.plan.model;
 
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonTypeName;
+
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.List;
@@ -9,48 +12,62 @@ import java.util.Optional;
 /// interruption.
 ///
 /// Hosts are identified by their name in the spec.
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
 public sealed interface PlanStep {
     /// Installs certificates and an identity record that permits one start with an empty data
     /// directory.
     ///
     /// @param id empty in a new cluster, where etcd assigns the ID at the first start
+    @JsonTypeName("PrepareHost")
     record PrepareHost(String host, String member, String incarnation, Optional<MemberId> id)
             implements PlanStep {}
 
     /// Installs certificates and an identity record on a host that will receive restored data.
+    @JsonTypeName("PrepareHostForRestore")
     record PrepareHostForRestore(String host, String member, String incarnation)
             implements PlanStep {}
 
     /// Moves a restored data directory into place.
+    @JsonTypeName("InstallRestoredData")
     record InstallRestoredData(String host, String member, String incarnation)
             implements PlanStep {}
 
     /// Starts a host's member through the start guard.
+    @JsonTypeName("StartMember")
     record StartMember(String host, String member, StartMode mode) implements PlanStep {}
 
     /// Records the ID that etcd assigned to a member. From then on, an empty data directory means
     /// data loss.
+    @JsonTypeName("RecordMemberId")
     record RecordMemberId(String host, String member, MemberId id, long clusterId)
             implements PlanStep {}
 
+    @JsonTypeName("StopMember")
     record StopMember(String host, String member) implements PlanStep {}
 
     /// Adds a non-voting member.
+    @JsonTypeName("AddLearner")
     record AddLearner(String host, String member, String peerUrl) implements PlanStep {}
 
     /// Promotes a learner that has caught up.
+    @JsonTypeName("PromoteLearner")
     record PromoteLearner(MemberId id, String member) implements PlanStep {}
 
+    @JsonTypeName("RemoveMember")
     record RemoveMember(MemberId id, String member) implements PlanStep {}
 
+    @JsonTypeName("MoveLeader")
     record MoveLeader(MemberId from, MemberId to, String member) implements PlanStep {}
 
     /// Moves a member's data and identity record into quarantine. Nothing is deleted.
+    @JsonTypeName("QuarantineData")
     record QuarantineData(String host, String member, String reason) implements PlanStep {}
 
     /// Determines how a starting member finds the rest of the cluster.
+    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
     sealed interface StartMode {
         /// The first start in a new cluster. No other mode sets `--initial-cluster-state=new`.
+        @JsonTypeName("Bootstrap")
         record Bootstrap(String incarnation, List<Peer> peers) implements StartMode {
             public Bootstrap {
                 peers = List.copyOf(peers);
@@ -59,6 +76,7 @@ public sealed interface PlanStep {
 
         /// The first start of a learner. The peers must match the current member list, or etcd
         /// refuses to start (`membership/cluster.go`, ValidateClusterAndAssignIDs).
+        @JsonTypeName("Join")
         record Join(List<Peer> peers) implements StartMode {
             public Join {
                 peers = List.copyOf(peers);
@@ -66,6 +84,7 @@ public sealed interface PlanStep {
         }
 
         /// A start from the member's existing data, which contains the member list.
+        @JsonTypeName("Resume")
         record Resume() implements StartMode {}
     }
 

@@ -1,7 +1,7 @@
 package dev.quorate.manager.release.install;
 
-import dev.quorate.manager.release.Json;
-import dev.quorate.manager.release.Sha256;
+import dev.quorate.io.Sha256;
+import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.io.IOException;
@@ -33,7 +33,11 @@ final class BinaryInfoCache {
         var memory = cache.resolve(FILE_NAME);
         try {
             return new BinaryInfoCache(
-                    cache, Json.read(memory, Memory.class).map(Memory::seen).orElse(List.of()));
+                    cache,
+                    new RecordFile<>(memory, Memory.class)
+                            .read()
+                            .map(Memory::seen)
+                            .orElse(List.of()));
         } catch (IOException e) {
             // A damaged memory costs one slow listing.
             return new BinaryInfoCache(cache, List.of());
@@ -82,7 +86,7 @@ final class BinaryInfoCache {
     /// Keeps what was seen; without a cache to keep it in, the next listing is slow again.
     void save() throws IOException {
         if (!seen.equals(remembered) && Files.isWritable(cache)) {
-            Json.write(memory, new Memory(FORMAT, seen));
+            new RecordFile<>(memory, Memory.class).write(new Memory(FORMAT, seen));
         }
     }
 }

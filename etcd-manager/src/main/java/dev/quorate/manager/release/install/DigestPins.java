@@ -3,10 +3,12 @@ package dev.quorate.manager.release.install;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.io.FileLock;
+import dev.quorate.io.Sha256;
+import dev.quorate.manager.json.RecordFile;
+import dev.quorate.manager.release.DigestNames;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.IoErrorText;
-import dev.quorate.manager.release.Json;
-import dev.quorate.manager.release.Sha256;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.jspecify.annotations.Nullable;
@@ -51,7 +53,7 @@ final class DigestPins {
             return Optional.empty();
         }
         try {
-            var digests = Json.digests(pinned.get().sha256);
+            var digests = DigestNames.digests(pinned.get().sha256);
             if (digests.keySet().containsAll(EtcdBinary.of(version))) {
                 return Optional.of(digests);
             }
@@ -91,19 +93,23 @@ final class DigestPins {
                 new Pin(
                         realPath.toString(),
                         version.toString(),
-                        Json.names(digests),
+                        DigestNames.names(digests),
                         clock.instant().toString()));
-        Json.write(file, new PinFile(FORMAT, pins));
+        new RecordFile<>(file, PinFile.class).write(new PinFile(FORMAT, pins));
     }
 
-    private ExclusiveLock lock() throws IOException, InterruptedException {
+    private FileLock lock() throws IOException, InterruptedException {
         ReleaseCache.prepare(cache);
-        return ExclusiveLock.acquire(cache.resolve(".pins.lock"), LOCK_LIMIT, () -> {});
+        return FileLock.acquire(
+                cache.resolve(".pins.lock"), LOCK_LIMIT, ErrorCode.ETCD_CACHE_BUSY, () -> {});
     }
 
     private List<Pin> all() {
         try {
-            return Json.read(file, PinFile.class).map(PinFile::pins).orElse(List.of());
+            return new RecordFile<>(file, PinFile.class)
+                    .read()
+                    .map(PinFile::pins)
+                    .orElse(List.of());
         } catch (IOException e) {
             throw damaged(IoErrorText.of(e), e);
         }

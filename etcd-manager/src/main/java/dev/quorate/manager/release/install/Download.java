@@ -1,7 +1,7 @@
 package dev.quorate.manager.release.install;
 
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.ReleaseProgress;
-import dev.quorate.manager.release.Sha256;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -12,6 +12,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.DigestInputStream;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -40,10 +41,10 @@ final class Download {
     /// @throws IOException when it cannot be had whole; the message names the address
     Sha256 to(Path file, long bytesMax) throws IOException, InterruptedException {
         try (var body = open();
-                var digesting = Sha256.digesting(body.stream);
+                var digesting = new DigestInputStream(body.stream, Sha256.newDigest());
                 var out = Files.newOutputStream(file)) {
             copy(digesting, body.length, out, bytesMax);
-            return Sha256.read(digesting);
+            return Sha256.of(digesting.getMessageDigest());
         }
     }
 

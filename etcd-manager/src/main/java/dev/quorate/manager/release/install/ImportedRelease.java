@@ -3,10 +3,10 @@ package dev.quorate.manager.release.install;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.release.ReleaseProgress;
-import dev.quorate.manager.release.Sha256;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.jspecify.annotations.Nullable;

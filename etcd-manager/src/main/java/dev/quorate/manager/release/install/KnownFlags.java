@@ -1,9 +1,9 @@
 package dev.quorate.manager.release.install;
 
+import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ExternalCommand;
-import dev.quorate.manager.release.Json;
 import dev.quorate.manager.release.Machine;
 
 import java.io.IOException;
@@ -44,13 +44,13 @@ public final class KnownFlags {
     public Set<String> of(EtcdBinaries binaries) throws IOException, InterruptedException {
         var digest = binaries.digest(EtcdBinary.ETCD);
         var file = directory.resolve(digest + ".json");
-        var remembered = Json.read(file, Remembered.class);
+        var remembered = new RecordFile<>(file, Remembered.class).read();
         if (remembered.isPresent()) {
             return new TreeSet<>(remembered.get().flags);
         }
         var flags = ask(binaries.verified(EtcdBinary.ETCD), binaries.directory());
         ReleaseCache.prepare(directory);
-        Json.write(file, new Remembered(1, List.copyOf(flags)));
+        new RecordFile<>(file, Remembered.class).write(new Remembered(1, List.copyOf(flags)));
         return flags;
     }
 

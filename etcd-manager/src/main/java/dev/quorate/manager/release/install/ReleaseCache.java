@@ -3,16 +3,16 @@ package dev.quorate.manager.release.install;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.release.DurableFiles;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.io.FileLock;
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.IoErrorText;
-import dev.quorate.manager.release.Json;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.release.ReleaseProgress;
 import dev.quorate.manager.release.ReleaseRecord;
-import dev.quorate.manager.release.Sha256;
 import dev.quorate.manager.release.VersionProbe;
 import dev.quorate.manager.release.install.BinarySource.Workspace;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -140,12 +140,13 @@ final class ReleaseCache {
         return versionDirectory(version).resolve(platform.toString());
     }
 
-    private ExclusiveLock lock(EtcdVersion version, ReleaseProgress progress)
+    private FileLock lock(EtcdVersion version, ReleaseProgress progress)
             throws IOException, InterruptedException {
         var directory = prepare(versionDirectory(version));
-        return ExclusiveLock.acquire(
+        return FileLock.acquire(
                 directory.resolve("." + platform + ".lock"),
                 LOCK_LIMIT,
+                ErrorCode.ETCD_CACHE_BUSY,
                 () -> progress.phase("waiting for another installation of etcd " + version));
     }
 
@@ -155,7 +156,7 @@ final class ReleaseCache {
     static Path prepare(Path directory) {
         IOException cause = null;
         try {
-            DurableFiles.privateDirectory(directory);
+            DurableFiles.directory(directory);
         } catch (IOException e) {
             cause = e;
         }
@@ -187,8 +188,8 @@ final class ReleaseCache {
             try {
                 var workspace =
                         new Workspace(
-                                DurableFiles.privateDirectory(partial.resolve("release")),
-                                DurableFiles.privateDirectory(partial.resolve("scratch")));
+                                DurableFiles.directory(partial.resolve("release")),
+                                DurableFiles.directory(partial.resolve("scratch")));
                 var filled = fetch(source, version, workspace, progress, reasons);
                 if (filled.isPresent()) {
                     if (!installed(filled.get())) {
@@ -245,13 +246,12 @@ final class ReleaseCache {
         for (var binary : filled.digests().keySet()) {
             DurableFiles.sync(filled.directory().resolve(binary.fileName()));
         }
-        Json.write(
-                filled.directory().resolve(ReleaseRecord.FILE_NAME),
-                ReleaseRecord.of(filled, platform, clock.instant()));
+        ReleaseRecord.file(filled.directory())
+                .write(ReleaseRecord.of(filled, platform, clock.instant()));
         if (Files.exists(target)) {
-            DurableFiles.publish(target, partial.resolve("replaced"));
+            DurableFiles.rename(target, partial.resolve("replaced"));
         }
-        DurableFiles.publish(filled.directory(), target);
+        DurableFiles.rename(filled.directory(), target);
     }
 
     private static void deleteLeftovers(Path directory) throws IOException {

@@ -1,9 +1,9 @@
 package dev.quorate.manager.release.install;
 
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.InstalledRelease;
 import dev.quorate.manager.release.InstalledRelease.Pinned;
-import dev.quorate.manager.release.Sha256;
 import dev.quorate.manager.release.VersionProbe;
 import dev.quorate.manager.release.install.SearchPath.Place;
 

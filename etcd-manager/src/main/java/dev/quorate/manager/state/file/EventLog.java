@@ -1,14 +1,9 @@
 package dev.quorate.manager.state.file;
 
-import dev.quorate.manager.state.JsonFormat;
-
-import tools.jackson.core.JacksonException;
+import dev.quorate.manager.json.RecordLog;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +13,6 @@ import java.util.Optional;
 /// until when, and what persons told the daemon to leave alone. One JSON line a record; a torn last
 /// line is ignored. At a size the older half becomes a second file, and the one before it goes.
 public record EventLog(Path file) {
-    private static final long BYTES_MAX = 1 << 20;
 
     /// @param kind `wait`, `refuse`, `pause`, `resume`, `maintenance`, `daemon`
     /// @param code of a refusal; empty else
@@ -63,41 +57,19 @@ public record EventLog(Path file) {
     }
 
     public void append(Entry entry) throws IOException {
-        if (Files.exists(file) && Files.size(file) > BYTES_MAX) {
-            Files.move(file, older(), StandardCopyOption.REPLACE_EXISTING);
-        }
-        DurableFile.appendLine(file, JsonFormat.mapper().writeValueAsString(entry));
+        new RecordLog<>(file, Entry.class).append(entry);
     }
 
     /// Oldest first; what has ended is one entry with its end.
     public List<Entry> entries() throws IOException {
         var entries = new ArrayList<Entry>();
-        for (var part : List.of(older(), file)) {
-            if (Files.exists(part)) {
-                // What a crash has left of a line may end within a character.
-                new String(Files.readAllBytes(part), StandardCharsets.UTF_8)
-                        .lines()
-                        .forEach(line -> read(line).ifPresent(entry -> add(entries, entry)));
-            }
-        }
+        new RecordLog<>(file, Entry.class).read().forEach(entry -> add(entries, entry));
         return entries;
     }
 
     /// Waits and refusals that nothing has ended.
     List<Entry> lasting() throws IOException {
         return entries().stream().filter(Entry::lasts).toList();
-    }
-
-    private Path older() {
-        return file.resolveSibling(file.getFileName() + ".1");
-    }
-
-    private static Optional<Entry> read(String line) {
-        try {
-            return Optional.of(JsonFormat.mapper().readValue(line, Entry.class));
-        } catch (JacksonException torn) {
-            return Optional.empty();
-        }
     }
 
     private static void add(List<Entry> entries, Entry entry) {

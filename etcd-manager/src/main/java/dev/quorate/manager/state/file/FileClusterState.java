@@ -3,6 +3,9 @@ package dev.quorate.manager.state.file;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.io.FileLock;
+import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.value.MemberId;
@@ -72,7 +75,7 @@ public final class FileClusterState implements ClusterState {
 
     /// Keeps that it was ended before it was proven to be what it was made from.
     public void giveUp() throws IOException {
-        DurableFile.replace(givenUpFile(), new byte[0]);
+        DurableFiles.replace(givenUpFile(), new byte[0]);
     }
 
     public boolean givenUp() {
@@ -109,7 +112,7 @@ public final class FileClusterState implements ClusterState {
     }
 
     public Path scratch() throws IOException {
-        return DurableFile.directoryOfOwner(directory.resolve("scratch"));
+        return DurableFiles.directoryOfOwner(directory.resolve("scratch"));
     }
 
     @Override
@@ -119,19 +122,19 @@ public final class FileClusterState implements ClusterState {
 
     @Override
     public void write(ClusterRecord record) throws IOException {
-        StateDirectory.write(recordFile(), record);
+        new RecordFile<>(recordFile(), ClusterRecord.class).write(record);
     }
 
     @Override
     public Journal journal() throws IOException {
-        DurableFile.directory(directory.resolve("journal"));
+        DurableFiles.directory(directory.resolve("journal"));
         return new Journal(journal);
     }
 
     @Override
     public LockManager locks() throws IOException {
         return new FileLockManager(
-                DurableFile.directory(directory.resolve("records")),
+                DurableFiles.directory(directory.resolve("records")),
                 () ->
                         journal().operations().stream()
                                 .flatMap(operation -> operation.entries().stream())
@@ -175,9 +178,8 @@ public final class FileClusterState implements ClusterState {
     public void writeAppliedIndexes(Map<MemberId, Long> indexes) throws IOException {
         var applied = new TreeMap<String, Long>();
         indexes.forEach((id, index) -> applied.put(id.toString(), index));
-        DurableFile.directory(directory.resolve("records"));
-        StateDirectory.write(
-                directory.resolve("records").resolve("indexes.json"), new Indexes(1, applied));
+        new RecordFile<>(records().resolve("indexes.json"), Indexes.class)
+                .write(new Indexes(1, applied));
     }
 
     @Override
@@ -187,7 +189,7 @@ public final class FileClusterState implements ClusterState {
     }
 
     public void writeOrders(Suspensions orders) throws IOException {
-        StateDirectory.write(records().resolve("orders.json"), orders);
+        new RecordFile<>(records().resolve("orders.json"), Suspensions.class).write(orders);
     }
 
     @Override
@@ -207,7 +209,8 @@ public final class FileClusterState implements ClusterState {
     public void writeAilments(Map<MemberId, MemberCondition> ailments) throws IOException {
         var byText = new TreeMap<String, MemberCondition>();
         ailments.forEach((id, ailment) -> byText.put(id.toString(), ailment));
-        StateDirectory.write(records().resolve("ailments.json"), new Ailments(1, byText));
+        new RecordFile<>(records().resolve("ailments.json"), Ailments.class)
+                .write(new Ailments(1, byText));
     }
 
     /// One that is damaged is replaced by the next, and nobody is kept from anything until then.
@@ -229,7 +232,7 @@ public final class FileClusterState implements ClusterState {
 
     @Override
     public void write(ReconcileStatus note) throws IOException {
-        StateDirectory.write(records().resolve("watch.json"), note);
+        new RecordFile<>(records().resolve("watch.json"), ReconcileStatus.class).write(note);
     }
 
     public EventLog chronicle() throws IOException {
@@ -252,7 +255,7 @@ public final class FileClusterState implements ClusterState {
     }
 
     private Path records() throws IOException {
-        return DurableFile.directory(directory.resolve("records"));
+        return DurableFiles.directory(directory.resolve("records"));
     }
 
     record Ailments(int format, Map<String, MemberCondition> ailments) {}

@@ -3,6 +3,7 @@ package dev.quorate.manager.state.file;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.host.local.ProcessStart;
+import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.state.LockManager;
 
 import org.slf4j.Logger;
@@ -102,7 +103,8 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
     }
 
     private void ask(Role role, String what, String person) throws IOException {
-        StateDirectory.write(directory.resolve(claim(role)), self(what, person, false, 0));
+        new RecordFile<>(directory.resolve(claim(role)), Holder.class)
+                .write(self(what, person, false, 0));
     }
 
     @Override
@@ -126,7 +128,7 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
         var file = file(role, mine.epoch());
         var draft = file.resolveSibling("." + UUID.randomUUID() + ".partial");
         try {
-            StateDirectory.write(draft, mine);
+            new RecordFile<>(draft, Holder.class).write(mine);
             Files.createLink(file, draft);
         } catch (FileAlreadyExistsException faster) {
             throw LockManager.busy(current(role).orElse(mine));
@@ -327,7 +329,7 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
         public void close() throws IOException {
             ended = true;
             if (last()) {
-                StateDirectory.write(file, mine.letGo());
+                new RecordFile<>(file, Holder.class).write(mine.letGo());
             }
             LockSupport.unpark(heart);
         }

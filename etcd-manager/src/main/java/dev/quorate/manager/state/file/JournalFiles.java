@@ -3,10 +3,11 @@ package dev.quorate.manager.state.file;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.json.JsonFormat;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.JournalEntry;
-import dev.quorate.manager.state.JsonFormat;
 
 import tools.jackson.core.JacksonException;
 
@@ -94,7 +95,7 @@ final class JournalFiles implements Journal.JournalStorage {
             // Some operations hold nothing, which would have asked.
             StateDirectory.requireWritable(directory);
         }
-        try (var channel = DurableFile.append(file)) {
+        try (var channel = DurableFiles.append(file)) {
             var bytes = ByteBuffer.wrap(line.getBytes(StandardCharsets.UTF_8));
             while (bytes.hasRemaining()) {
                 channel.write(bytes);
@@ -102,7 +103,7 @@ final class JournalFiles implements Journal.JournalStorage {
             channel.force(true);
         }
         if (fresh) {
-            DurableFile.syncDirectory(directory);
+            DurableFiles.sync(directory);
         }
     }
 
@@ -115,7 +116,7 @@ final class JournalFiles implements Journal.JournalStorage {
             whole--;
         }
         if (whole < content.length) {
-            DurableFile.replace(file, Arrays.copyOf(content, whole));
+            DurableFiles.replace(file, Arrays.copyOf(content, whole));
         }
     }
 

@@ -3,13 +3,13 @@ package dev.quorate.manager.state.file;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.io.FileLock;
+import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.spec.value.DnsLabel;
-import dev.quorate.manager.state.JsonFormat;
 import dev.quorate.manager.state.LockManager;
 
 import org.jspecify.annotations.Nullable;
-
-import tools.jackson.core.JacksonException;
 
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -134,10 +134,11 @@ public final class StateDirectory {
 
     private Identity made() throws IOException {
         if (identity.isEmpty()) {
-            DurableFile.directory(root);
+            DurableFiles.directory(root);
             try (var _ = FileLock.of(root.resolve("home.lock"))) {
                 if (!Files.exists(file())) {
-                    write(file(), new Identity(FORMAT, UUID.randomUUID().toString()));
+                    new RecordFile<>(file(), Identity.class)
+                            .write(new Identity(FORMAT, UUID.randomUUID().toString()));
                 }
             }
             identity = Optional.of(read(file(), Identity.class));
@@ -163,17 +164,17 @@ public final class StateDirectory {
     /// Who watches over the clusters of this home: one daemon at a time.
     public LockManager watch() throws IOException {
         made();
-        return new FileLockManager(DurableFile.directory(root.resolve("watch")));
+        return new FileLockManager(DurableFiles.directory(root.resolve("watch")));
     }
 
     /// Room for what a store has of clusters that are not known here.
     public Path scratch() throws IOException {
-        return DurableFile.directoryOfOwner(root.resolve("scratch"));
+        return DurableFiles.directoryOfOwner(root.resolve("scratch"));
     }
 
     /// Where drills take place, each in a home of its own.
     public Path drills() throws IOException {
-        return DurableFile.directory(root.resolve("drills"));
+        return DurableFiles.directory(root.resolve("drills"));
     }
 
     /// The homes of drills that are under way, and of those that were killed.
@@ -238,17 +239,17 @@ public final class StateDirectory {
     /// A new cluster's directory; its record is the caller's first write.
     public FileClusterState newCluster(String name) throws IOException {
         made();
-        return new FileClusterState(DurableFile.directory(root.resolve("clusters").resolve(name)));
+        return new FileClusterState(DurableFiles.directory(root.resolve("clusters").resolve(name)));
     }
 
     /// Moves the record of a destroyed cluster out of the way of a new one with its name.
     ///
     /// @return where it is now
     public Path retire(String name, String uid) throws IOException {
-        var retired = DurableFile.directory(root.resolve("retired").resolve(uid));
+        var retired = DurableFiles.directory(root.resolve("retired").resolve(uid));
         Files.move(root.resolve("clusters").resolve(name), retired.resolve(name));
-        DurableFile.syncDirectory(retired);
-        DurableFile.syncDirectory(root.resolve("clusters"));
+        DurableFiles.sync(retired);
+        DurableFiles.sync(root.resolve("clusters"));
         return retired.resolve(name);
     }
 
@@ -281,23 +282,10 @@ public final class StateDirectory {
         return FileLock.of(root.resolve("home.lock"));
     }
 
+    /// Reads a record that must exist.
     static <T> T read(Path file, Class<T> type) throws IOException {
-        try {
-            return JsonFormat.mapper().readValue(Files.readAllBytes(file), type);
-        } catch (JacksonException damaged) {
-            throw new OperatorException(
-                    Failure.FAILED,
-                    ErrorCode.RECORD_DAMAGED,
-                    "%s is not readable: %s".formatted(file, damaged.getOriginalMessage()),
-                    "Nothing was changed.",
-                    "restore the file from a copy; the clusters themselves do not need it",
-                    damaged);
-        }
-    }
-
-    public static void write(Path file, Object content) throws IOException {
-        DurableFile.replace(
-                file,
-                JsonFormat.mapper().writerWithDefaultPrettyPrinter().writeValueAsBytes(content));
+        return new RecordFile<>(file, type)
+                .read("restore the file from a copy; the clusters keep running without it")
+                .orElseThrow(() -> new NoSuchFileException(file.toString()));
     }
 }

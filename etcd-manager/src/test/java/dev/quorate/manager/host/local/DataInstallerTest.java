@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.io.DurableFiles;
 
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
@@ -87,7 +88,7 @@ class DataInstallerTest {
             assertPlaced();
             assertThat(member.paths.dataDir().resolve("member.partial")).doesNotExist();
         } finally {
-            FileTree.delete(elsewhere);
+            DurableFiles.deleteTree(elsewhere);
         }
     }
 

@@ -2,7 +2,7 @@ package dev.quorate.manager.host.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.host.Await;
+import dev.quorate.Await;
 import dev.quorate.manager.host.Host.LaunchSpec;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.IdentityRecord;

@@ -3,8 +3,8 @@ package dev.quorate.manager.host.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.Await;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.host.Await;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.IdentityRecord.State;

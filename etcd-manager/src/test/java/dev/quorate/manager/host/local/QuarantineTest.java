@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dev.quorate.Await;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.host.Await;
 import dev.quorate.manager.host.IdentityRecord.State;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.host.QuarantineName;

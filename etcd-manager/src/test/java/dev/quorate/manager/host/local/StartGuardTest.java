@@ -3,10 +3,10 @@ package dev.quorate.manager.host.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dev.quorate.Await;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.host.Await;
 import dev.quorate.manager.host.Host.LaunchSpec;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.IdentityRecord.State;

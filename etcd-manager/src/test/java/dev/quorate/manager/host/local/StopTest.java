@@ -3,7 +3,8 @@ package dev.quorate.manager.host.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
-import dev.quorate.manager.host.Await;
+import dev.quorate.Await;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.HostFacts;
 
 import org.junit.jupiter.api.AfterEach;
@@ -146,7 +147,7 @@ class StopTest {
     @Test
     void findsAMemberWhoseDirectoryIsGone() throws Exception {
         member.permitAndStart();
-        FileTree.delete(member.paths.dataDir());
+        DurableFiles.deleteTree(member.paths.dataDir());
 
         assertThat(member.isRunning()).isTrue();
     }

@@ -3,8 +3,8 @@ package dev.quorate.manager.release.install;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.release.Bench;
-import dev.quorate.manager.release.DurableFiles;
 import dev.quorate.manager.release.TarWriter;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -52,7 +52,6 @@ class ArchiveUnpackerTest {
                 "x/../etcd",
                 "../../etcd",
                 "a/b/etcd",
-                "etcd/",
                 "./../etcd",
                 "//etcd"
             })
@@ -64,7 +63,7 @@ class ArchiveUnpackerTest {
     }
 
     @ParameterizedTest
-    @ValueSource(chars = {'1', '2', '3', '6', 'x'})
+    @ValueSource(chars = {'1', '2', '3', '5', '6', 'x'})
     void passesOverWhatIsNoRegularFile(char type) throws IOException {
         unpack(new TarWriter().link("etcd", type, "/bin/sh").file("etcdctl", "text").gzipped());
 
@@ -103,7 +102,7 @@ class ArchiveUnpackerTest {
                 .withMessageContaining("larger than 256 MiB");
         assertThatIOException()
                 .isThrownBy(() -> unpack(padding.gzipped()))
-                .withMessageContaining("more than 1024 MiB");
+                .withMessageContaining("more than 1 GiB");
     }
 
     @Test
@@ -133,7 +132,7 @@ class ArchiveUnpackerTest {
         assertThatIOException()
                 .isThrownBy(() ->
                         unpack("PK\003\004 a zip archive".getBytes(StandardCharsets.US_ASCII)))
-                .withMessageContaining("not a sound .tar.gz archive");
+                .withMessageContaining("not a valid .tar.gz archive");
         assertThatIOException()
                 .isThrownBy(() -> unpack(zipped("x".repeat(2000))))
                 .withMessageContaining("not a tar archive");

@@ -2,9 +2,9 @@ package dev.quorate.manager.release.install;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.Bench;
 import dev.quorate.manager.release.EtcdBinary;
-import dev.quorate.manager.release.Sha256;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.junit.jupiter.api.BeforeEach;

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.Bench;
 import dev.quorate.manager.release.ReleaseProgress;
-import dev.quorate.manager.release.Sha256;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

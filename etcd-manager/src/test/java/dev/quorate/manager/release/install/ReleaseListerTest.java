@@ -3,12 +3,12 @@ package dev.quorate.manager.release.install;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.Bench;
 import dev.quorate.manager.release.InstalledRelease;
 import dev.quorate.manager.release.InstalledRelease.Pinned;
 import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.release.ReleaseProgress;
-import dev.quorate.manager.release.Sha256;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.junit.jupiter.api.BeforeEach;

@@ -2,6 +2,8 @@ package dev.quorate.manager.state.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.io.DurableFiles;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -15,13 +17,13 @@ class FileStampTest {
     @Test
     void tellsAFileThatWasReplacedWithinAMomentByOneOfTheSameSize() throws IOException {
         var file = directory.resolve("record.json");
-        DurableFile.replace(file, new byte[] {1});
+        DurableFiles.replace(file, new byte[] {1});
         var before = FileStamp.of(file);
         var time = Files.getLastModifiedTime(file);
 
         // The first one stays on its inode, so that the second gets another.
         Files.createLink(directory.resolve("kept"), file);
-        DurableFile.replace(file, new byte[] {2});
+        DurableFiles.replace(file, new byte[] {2});
         Files.setLastModifiedTime(file, time);
 
         assertThat(FileStamp.of(file)).isNotEqualTo(before);
@@ -30,7 +32,7 @@ class FileStampTest {
     @Test
     void isTheSameWhileNothingChanges() throws IOException {
         var file = directory.resolve("record.json");
-        DurableFile.replace(file, new byte[3]);
+        DurableFiles.replace(file, new byte[3]);
 
         assertThat(FileStamp.of(file)).isEqualTo(FileStamp.of(file));
     }
@@ -39,7 +41,7 @@ class FileStampTest {
     void aMissingFileHasOneToo() throws IOException {
         var file = directory.resolve("record.json");
         var missing = FileStamp.of(file);
-        DurableFile.replace(file, new byte[0]);
+        DurableFiles.replace(file, new byte[0]);
 
         assertThat(FileStamp.of(file)).isNotEqualTo(missing);
         Files.delete(file);

@@ -1,11 +1,8 @@
-package dev.quorate.manager.release;
+package dev.quorate.io;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
@@ -21,36 +18,35 @@ public record Sha256(String hex) {
     public Sha256 {
         if (!HEX.matcher(hex).matches()) {
             throw new IllegalArgumentException(
-                    "'%s' is not a SHA-256 digest: it has 64 hexadecimal digits".formatted(hex));
+                    "'%s' is not a SHA-256 digest: expected 64 hexadecimal digits".formatted(hex));
         }
     }
 
-    /// Reads a digest as a person or a checksum file writes it, in either case.
+    /// Parses hexadecimal digits in upper or lower case.
     ///
     /// @throws IllegalArgumentException when it is not 64 hexadecimal digits
     public static Sha256 parse(String text) {
         return new Sha256(text.strip().toLowerCase(Locale.ROOT));
     }
 
-    /// The digest of a whole file; about 60 ms for an etcd of 27 MB.
+    /// Digests a file, which takes about 60 ms for an etcd binary of 27 MB.
     public static Sha256 of(Path file) throws IOException {
-        try (var in = digesting(Files.newInputStream(file))) {
-            in.transferTo(OutputStream.nullOutputStream());
-            return read(in);
+        try (var in = Files.newInputStream(file)) {
+            return new Sha256(ContentDigest.of(in).sha256());
         }
     }
 
-    /// A stream that digests what is read through it, for [#read(DigestInputStream)].
-    public static DigestInputStream digesting(InputStream in) {
+    /// Completes a digest from [#newDigest].
+    public static Sha256 of(MessageDigest digest) {
+        return new Sha256(HexFormat.of().formatHex(digest.digest()));
+    }
+
+    public static MessageDigest newDigest() {
         try {
-            return new DigestInputStream(in, MessageDigest.getInstance("SHA-256"));
+            return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java platform has SHA-256", e);
         }
-    }
-
-    public static Sha256 read(DigestInputStream in) {
-        return new Sha256(HexFormat.of().formatHex(in.getMessageDigest().digest()));
     }
 
     @Override

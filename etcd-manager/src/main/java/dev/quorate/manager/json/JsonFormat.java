@@ -1,10 +1,7 @@
-package dev.quorate.manager.state;
+package dev.quorate.manager.json;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonTypeInfo;
 
-import dev.quorate.manager.plan.model.Intent;
-import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.spec.value.MemberId;
 
 import tools.jackson.core.JacksonException;
@@ -20,8 +17,8 @@ import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 
-/// How the manager's records look as JSON: ids as hexadecimal text, times in RFC 3339, steps and
-/// intents by their name, unknown fields ignored so that an older program reads a newer one's.
+/// The JSON format of the manager's records: member IDs as hexadecimal text, times in RFC 3339,
+/// absent values omitted, and unknown fields ignored.
 public final class JsonFormat {
     private static final JsonMapper MAPPER =
             JsonMapper.builder()
@@ -29,9 +26,6 @@ public final class JsonFormat {
                             new SimpleModule()
                                     .addSerializer(MemberId.class, new MemberIdWriter())
                                     .addDeserializer(MemberId.class, new MemberIdReader()))
-                    .addMixIn(PlanStep.class, ByName.class)
-                    .addMixIn(PlanStep.StartMode.class, ByName.class)
-                    .addMixIn(Intent.class, ByName.class)
                     .disable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
                     .disable(DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS)
                     .disable(DateTimeFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
@@ -46,9 +40,6 @@ public final class JsonFormat {
     public static JsonMapper mapper() {
         return MAPPER;
     }
-
-    @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME, property = "kind")
-    private interface ByName {}
 
     private static final class MemberIdWriter extends ValueSerializer<MemberId> {
         @Override

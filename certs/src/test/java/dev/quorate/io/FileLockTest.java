@@ -1,4 +1,4 @@
-package dev.quorate.manager.state.file;
+package dev.quorate.io;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -29,9 +29,9 @@ class FileLockTest {
         file = directory.resolve("home.lock");
     }
 
-    /// As one does that was stopped by Ctrl-Z.
+    /// Simulates a process that was suspended with Ctrl-Z.
     @Test
-    void aProcessThatKeepsItIsNamedAndNotWaitedForWithoutEnd() throws Exception {
+    void timesOutWhenAnotherProcessHoldsTheLock() throws Exception {
         var other = keeper();
         try (var said = other.inputReader()) {
             assertThat(said.readLine()).isEqualTo("held");
@@ -40,7 +40,7 @@ class FileLockTest {
                     .isThrownBy(() -> FileLock.of(file, SHORT))
                     .satisfies(busy -> {
                         assertThat(busy.failure()).isEqualTo(Failure.BUSY);
-                        assertThat(busy.remedy()).endsWith("fuser -v '%s'".formatted(file));
+                        assertThat(busy.remedy()).startsWith("fuser -v '%s'".formatted(file));
                     });
         } finally {
             other.destroyForcibly();
@@ -49,7 +49,7 @@ class FileLockTest {
     }
 
     @Test
-    void aThreadOfThisProcessIsNotWaitedForWithoutEndEither() throws Exception {
+    void timesOutWhenAnotherThreadHoldsTheLock() throws Exception {
         try (var threads = Executors.newSingleThreadExecutor()) {
             try (var _ = FileLock.of(file)) {
                 var second = threads.submit(() -> FileLock.of(file, SHORT));

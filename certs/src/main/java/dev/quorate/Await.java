@@ -1,19 +1,19 @@
-package dev.quorate.manager.host;
+package dev.quorate;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
-/// Waiting for something that nobody announces, never without an end.
+/// Polls a condition until it is true or a timeout expires.
 public final class Await {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
     private Await() {}
 
-    /// @return whether the condition held before `patience` had passed
-    public static boolean until(Duration patience, Condition condition)
+    /// Returns whether the condition became true before the timeout.
+    public static boolean until(Duration timeout, Condition condition)
             throws IOException, InterruptedException {
-        var deadline = System.nanoTime() + patience.toNanos();
+        var deadline = System.nanoTime() + timeout.toNanos();
         while (!condition.holds()) {
             if (System.nanoTime() - deadline >= 0) {
                 return false;
@@ -26,7 +26,7 @@ public final class Await {
         return true;
     }
 
-    /// Looks at the world.
+    /// A check that may do I/O.
     @FunctionalInterface
     public interface Condition {
         boolean holds() throws IOException;

@@ -1,16 +1,16 @@
-package dev.quorate.backup.store;
+package dev.quorate.io;
 
 import java.io.IOException;
 import java.io.OutputStream;
 import java.security.MessageDigest;
 
-/// What a source writes to: measures and passes on. Closing it means nothing, see [ObjectSource].
-public final class MeasuredOutput extends OutputStream {
+/// Counts and digests the bytes that it passes to a sink. Flushing and closing it have no effect.
+public final class DigestingOutput extends OutputStream {
     private final ByteSink sink;
-    private final MessageDigest digest = Measure.newDigest();
+    private final MessageDigest digest = Sha256.newDigest();
     private long bytes;
 
-    public MeasuredOutput(ByteSink sink) {
+    public DigestingOutput(ByteSink sink) {
         this.sink = sink;
     }
 
@@ -26,8 +26,8 @@ public final class MeasuredOutput extends OutputStream {
         bytes += length;
     }
 
-    /// To be asked once, when all is written.
-    public Measure measure() {
-        return Measure.of(bytes, digest);
+    /// Completes the digest. Call it once, after the last write.
+    public ContentDigest digest() {
+        return ContentDigest.of(digest, bytes);
     }
 }
