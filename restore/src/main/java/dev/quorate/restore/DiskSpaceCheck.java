@@ -12,24 +12,25 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Objects;
 
-/// The rebuilt file and what members get of it, which lie on disks of this machine together.
+/// Checks that the local disks have room for the rebuilt snapshot and the data directories created
+/// from it.
 ///
-/// @param bytes of each
-/// @param file where the rebuilt one lies
-/// @param members one place for each member that has no data yet; it need not be there yet
+/// @param bytes the size of the snapshot, and of each member's copy
+/// @param file the location of the rebuilt snapshot
+/// @param members one directory for each member that has no data yet; it need not exist
 public record DiskSpaceCheck(long bytes, Path file, List<Path> members) {
-    /// etcd takes 64 MB at once for each part of its write-ahead log, and has the next one ready
+    /// etcd preallocates 64 MB for each WAL segment and keeps the next one ready
     /// (`server/storage/wal/wal.go`, SegmentSizeBytes; `file_pipeline.go`).
     private static final long LOG_BYTES = 2 * 64_000_000L;
 
-    /// What the rebuilt file takes, and so many members with all that they get.
+    /// Returns the space needed for the rebuilt snapshot and the data directories of the members.
     public static long bytesFor(long bytes, int members) {
         return bytes + members * (bytes + LOG_BYTES);
     }
 
     private record Part(Path place, long bytes) {}
 
-    /// @throws OperatorException when a disk has too little room for all that it gets
+    /// @throws OperatorException if a file system has too little space for everything written to it
     void requireRoom() throws IOException {
         var parts = new ArrayList<Part>();
         parts.add(new Part(existing(file), bytes));
@@ -48,7 +49,7 @@ public record DiskSpaceCheck(long bytes, Path file, List<Path> members) {
     private static Path existing(Path place) {
         var there = place;
         while (!Files.exists(there)) {
-            there = Objects.requireNonNull(there.getParent(), "the root is there");
+            there = Objects.requireNonNull(there.getParent(), "the root directory exists");
         }
         return there;
     }

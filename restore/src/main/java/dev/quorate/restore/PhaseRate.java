@@ -2,15 +2,14 @@ package dev.quorate.restore;
 
 import java.time.Duration;
 
-/// How long one phase of a restore takes: a part that is always there, and one that grows with the
-/// bytes.
+/// Models the duration of one restore phase as a fixed cost plus a cost per byte.
 ///
-/// @param fixedSeconds for little data
-/// @param bytesPerSecond beyond that
-/// @param small how often little data was measured
-/// @param large how often much data was
+/// @param fixedSeconds the duration for a small database
+/// @param bytesPerSecond the throughput on top of the fixed cost
+/// @param small the number of measurements with a small database
+/// @param large the number of measurements with a large database
 record PhaseRate(double fixedSeconds, double bytesPerSecond, int small, int large) {
-    /// Below, what a phase takes says nothing about its rate.
+    /// Below this size, the duration of a phase says nothing about its throughput.
     static final long LARGE_BYTES_MIN = 16L << 20;
 
     private static final double SECONDS_MIN = 0.05;
@@ -23,12 +22,12 @@ record PhaseRate(double fixedSeconds, double bytesPerSecond, int small, int larg
         return Duration.ofMillis(Math.round(1000 * (fixedSeconds + bytes / bytesPerSecond)));
     }
 
-    /// Whether something like it was measured here before.
+    /// Returns whether a restore of a similar size has been measured.
     boolean measured(long bytes) {
         return bytes < LARGE_BYTES_MIN ? small + large > 0 : large > 0;
     }
 
-    /// Newer measurements count as much as all before them.
+    /// Adds a measurement, which weighs as much as all earlier ones together.
     PhaseRate learn(long bytes, Duration took) {
         double seconds = took.toMillis() / 1000.0;
         if (bytes < LARGE_BYTES_MIN) {

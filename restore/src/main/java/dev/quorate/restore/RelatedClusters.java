@@ -20,8 +20,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// A cluster with all that this manager restored from it, or it from, living or destroyed. The same
-/// clients may have followed any of them, one after the other.
+/// A cluster and all clusters, running or destroyed, that are linked to it by restores. The same
+/// clients may have used any of them.
 public record RelatedClusters(List<FileClusterState> clusters) {
     private static final Logger LOG = LoggerFactory.getLogger(RelatedClusters.class);
 
@@ -29,10 +29,9 @@ public record RelatedClusters(List<FileClusterState> clusters) {
         clusters = List.copyOf(clusters);
     }
 
-    /// A cluster that was restored from another.
     private record Link(String name, String from) {}
 
-    /// @param cluster its name; this home need not know it
+    /// @param cluster the cluster name, which need not exist in the state directory
     public static RelatedClusters of(StateDirectory home, String cluster) throws IOException {
         var known = new ArrayList<FileClusterState>();
         for (var name : home.clusters()) {
@@ -48,14 +47,14 @@ public record RelatedClusters(List<FileClusterState> clusters) {
                 known.stream().filter(each -> names.contains(each.name())).toList());
     }
 
-    /// One record that cannot be read must not keep all others from being restored.
+    /// Skips an unreadable record, so that it does not block the restore of other clusters.
     private static Optional<LineageOrigin> origin(FileClusterState cluster) {
         try {
             return LineageOrigin.parse(cluster.record().origin());
         } catch (OperatorException | IOException unreadable) {
             LOG.atWarn()
                     .addKeyValue("cluster", cluster.name())
-                    .log("where it came from is not known: {}", unreadable.getMessage());
+                    .log("cannot read the origin of the cluster: {}", unreadable.getMessage());
             return Optional.empty();
         }
     }
@@ -74,9 +73,9 @@ public record RelatedClusters(List<FileClusterState> clusters) {
         return names;
     }
 
-    /// The highest revision that any of them is known to have had, without asking it or a store; 0
-    /// for none. Where a record cannot be read, it may have begun as far ahead as the next one
-    /// would.
+    /// Returns the highest revision that local records show for any of the clusters, or 0. Each
+    /// unreadable checkpoint adds one revision bump, because that cluster may have started that far
+    /// ahead.
     public long highestRevision() throws IOException {
         long highest = 0;
         long ahead = 0;
@@ -88,7 +87,7 @@ public record RelatedClusters(List<FileClusterState> clusters) {
                 ahead += RevisionBump.REVISIONS;
                 LOG.atWarn()
                         .addKeyValue("cluster", cluster.name())
-                        .log("what its restore decided cannot be read: {}", damaged.getMessage());
+                        .log("cannot read the restore checkpoint: {}", damaged.getMessage());
             }
             for (var known :
                     List.of(

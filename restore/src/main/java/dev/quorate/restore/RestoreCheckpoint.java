@@ -10,16 +10,15 @@ import dev.quorate.restore.rebuild.RevisionBump;
 import java.io.IOException;
 import java.util.Optional;
 
-/// What a restore has decided, kept with the cluster that it makes: an interrupted one must go on
-/// with the very same data, although the archive has grown meanwhile.
+/// Records the decisions of a restore in the state of the new cluster. An interrupted restore must
+/// resume with exactly the same data, even if the archive has grown since.
 ///
-/// @param kind of target
-/// @param requested the target as it was typed
-/// @param served the revision at which it begins; 0 when revisions are not raised
-/// @param origin cluster, lineage and revision, as the cluster's record has it
-/// @param base empty while only the moment is kept
-/// @param leases that the archive knew of; empty while nothing is rebuilt, and where an older
-///   program wrote it
+/// @param kind the kind of target
+/// @param requested the target as the user typed it
+/// @param served the first revision of the new cluster; 0 without a revision bump
+/// @param origin the source cluster, lineage and revision, as in the cluster record
+/// @param base the backup ID; empty while only the revision is fixed
+/// @param leases the leases found in the archive; empty until the snapshot is rebuilt
 public record RestoreCheckpoint(
         int format,
         String kind,
@@ -48,7 +47,7 @@ public record RestoreCheckpoint(
                 Optional.empty());
     }
 
-    /// The same with what is placed: perhaps from another snapshot.
+    /// Returns a copy with the backup and leases actually used, which may differ from the plan.
     RestoreCheckpoint placing(BackupId snapshot, ArchivedLeases found) {
         return new RestoreCheckpoint(
                 format,
@@ -63,8 +62,8 @@ public record RestoreCheckpoint(
                 Optional.of(found));
     }
 
-    /// Only which moment was meant, for as long as nothing is fetched: another way may lead there,
-    /// and another moment may be asked for.
+    /// Returns a copy that fixes only the revision. Until data is fetched, a rerun may use another
+    /// backup or ask for another target.
     RestoreCheckpoint momentAlone() {
         return new RestoreCheckpoint(
                 format,
@@ -79,22 +78,21 @@ public record RestoreCheckpoint(
                 Optional.empty());
     }
 
-    /// Whether no other data than this may be placed any more.
+    /// Returns whether members may already have data, so that no other data may be installed.
     public boolean binds() {
         return !base.isEmpty();
     }
 
-    /// Whether it was made for the same target, as it was typed.
+    /// Returns whether the checkpoint is for the same target, as the user typed it.
     public boolean asks(RestoreTarget target) {
         return kind.equals(target.kind()) && requested.equals(target.requested());
     }
 
-    /// Whether it is a moment of a cluster of this name.
+    /// Returns whether the source is the named cluster.
     public boolean from(String cluster) {
         return origin.startsWith(cluster + "/");
     }
 
-    /// The shape that goes with it.
     public RevisionBump bump() {
         if (served > 0) {
             return new RevisionBump.To(served);
@@ -111,7 +109,7 @@ public record RestoreCheckpoint(
                 && historyKept == other.historyKept;
     }
 
-    /// Empty when this cluster's restore has not decided anything yet.
+    /// Reads the checkpoint; empty if the restore has not written one yet.
     public static Optional<RestoreCheckpoint> read(FileClusterState home) throws IOException {
         return file(home)
                 .read(

@@ -7,9 +7,9 @@ import dev.quorate.restore.rebuild.RevisionBump;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What a restore would do, decided before anything is touched.
+/// Describes what a restore will do, before anything is changed.
 public record RestorePlan(RestorePoint choice, RebuildOptions shape) {
-    /// What a person should know before.
+    /// Returns the warnings to show before any restore.
     public List<String> caveats() {
         var caveats = new ArrayList<>(choice.caveats());
         choice.route()
@@ -18,42 +18,39 @@ public record RestorePlan(RestorePoint choice, RebuildOptions shape) {
                 .seal()
                 .ifPresent(seal ->
                         caveats.add(
-                                "It is encrypted for %s: to restore it takes --identity FILE."
+                                "The backup is encrypted for %s. Restoring it requires --identity FILE."
                                         .formatted(String.join(", ", seal.recipients()))));
         switch (shape.bump()) {
             case RevisionBump.To(var served) ->
                     caveats.add(
-                            "Revisions go on at %,d and the history before is marked compacted, so"
-                                            .formatted(served)
-                                    + " that every watcher reads anew.");
+                            "The revision is bumped to %d and older revisions are marked compacted, so watchers relist."
+                                    .formatted(served));
             case RevisionBump.None(var reason) ->
-                    caveats.add("Revisions are not raised: " + reason + ".");
+                    caveats.add("Revisions are not bumped " + reason + ".");
         }
         caveats.add(
                 shape.historyKept()
-                        ? "History is kept: old revisions can be read, and etcd starts slower by"
-                                + " it."
-                        : "History is left out: only the revision itself can be read.");
-        caveats.add(
-                "Leases start their time anew; one that nobody asked about in its time gets an"
-                        + " hour.");
+                        ? "History is preserved: older revisions stay readable, and etcd starts"
+                                + " more slowly."
+                        : "History is dropped: only the restored revision is readable.");
+        caveats.add("Lease TTLs restart. Unknown TTLs default to 1h.");
         return caveats;
     }
 
-    /// What is to be known beside that of a new cluster.
+    /// Returns the additional warnings for a restore into a new cluster.
     ///
-    /// @param ownAuthorities whether it gets certificate authorities of its own
+    /// @param ownAuthorities whether the cluster gets new CAs
     public List<String> clusterCaveats(boolean ownAuthorities) {
         var caveats = new ArrayList<String>();
         if (ownAuthorities) {
             caveats.add(
-                    "The certificates are new: clients need the new cluster's CA and a certificate"
-                            + " of it.");
+                    "The cluster gets new CAs: clients need the new CA certificate and a new client"
+                            + " certificate.");
         }
         if (choice.route().base().manifest().auth().enabled()) {
             caveats.add(
-                    "The proof needs user quorate with role root among the users, and clients their"
-                            + " passwords as before.");
+                    "Verification requires user quorate with role root in the backup. Client"
+                            + " passwords are unchanged.");
         }
         return caveats;
     }

@@ -16,40 +16,42 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 
-/// How fast restores are on this machine and from these stores, from what earlier ones took. Where
-/// there was none, guesses stand in, and an estimate says so.
+/// Estimates restore times from earlier restores on this machine. Default rates apply until a
+/// restore has been measured.
 ///
-/// @param phases by name; fetching has one for each store
+/// @param phases the rates by phase name; fetching has one rate per backup store
 public record RestoreRates(int format, Map<String, PhaseRate> phases) {
     private static final Logger LOG = LoggerFactory.getLogger(RestoreRates.class);
     private static final int FORMAT = 1;
     private static final double MEGABYTE = 1e6;
     private static final String FETCH = "fetch ";
     private static final String REBUILD = "rebuild";
-    private static final String PLACE = "place";
+    private static final String INSTALL = "install";
     private static final String START = "start";
-    private static final String PROVE = "prove";
+    private static final String VERIFY = "verify";
 
     private static final Map<String, PhaseRate> GUESSES =
             Map.of(
                     FETCH, PhaseRate.guess(0.2, 100 * MEGABYTE),
                     REBUILD, PhaseRate.guess(0.5, 100 * MEGABYTE),
-                    PLACE, PhaseRate.guess(0.5, 150 * MEGABYTE),
+                    INSTALL, PhaseRate.guess(0.5, 150 * MEGABYTE),
                     START, PhaseRate.guess(3, 50 * MEGABYTE),
-                    PROVE, PhaseRate.guess(0.5, 300 * MEGABYTE));
+                    VERIFY, PhaseRate.guess(0.5, 300 * MEGABYTE));
 
-    /// What a restore is going to take.
+    /// The expected duration of a restore.
     ///
-    /// @param firstGuess whether nothing like it was measured here
+    /// @param firstGuess whether default rates were used because no similar restore has been
+    ///   measured
     public record Estimate(Phases phases, boolean firstGuess) {}
 
     public RestoreRates {
         phases = phases == null ? Map.of() : phases;
     }
 
-    /// What cannot be read is not known: nobody is kept from a restore for want of an estimate.
+    /// Reads the rates. A missing or unreadable file yields the defaults and never blocks a
+    /// restore.
     ///
-    /// @param home the manager's own directory
+    /// @param home the state directory
     public static RestoreRates read(Path home) {
         try {
             return file(home).read().orElseGet(() -> new RestoreRates(FORMAT, Map.of()));
@@ -58,13 +60,13 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
         }
     }
 
-    /// Leaves a home alone that is not ours to write to. What was restored is restored all the
-    /// same, also when its disk is full.
+    /// Saves the rates if the state directory is writable. A failure, such as a full disk, does not
+    /// fail the restore.
     public void write(Path home) {
         try (var _ = StateDirectory.open(home).lock()) {
             file(home).write(this);
         } catch (IOException | OperatorException refused) {
-            LOG.atDebug().setCause(refused).log("estimates stay as they were");
+            LOG.atDebug().setCause(refused).log("cannot save restore rates");
         }
     }
 
@@ -72,7 +74,7 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
         return new RecordFile<>(home.resolve("restore-rates.json"), RestoreRates.class);
     }
 
-    /// @param store its address
+    /// @param store the address of the backup store
     /// @param members 0 for a restore to a file
     public Estimate estimate(RestoreChain route, String store, int members) {
         long raw = route.rawBytes();
@@ -89,9 +91,9 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
                             Duration.ZERO),
                     !known);
         }
-        var place = rate(PLACE, "");
+        var place = rate(INSTALL, "");
         var start = rate(START, "");
-        var prove = rate(PROVE, "");
+        var prove = rate(VERIFY, "");
         return new Estimate(
                 new Phases(
                         fetch.estimate(route.storedBytes()),
@@ -102,16 +104,16 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
                 !known || !place.measured(raw) || !start.measured(raw) || !prove.measured(raw));
     }
 
-    /// What one restore took, for the next.
+    /// Returns the rates updated with the durations of one restore.
     public RestoreRates learn(RestoreChain route, String store, int members, Phases took) {
         long raw = route.rawBytes();
         var learned = new TreeMap<>(phases);
         learned.put(FETCH + store, rate(FETCH, store).learn(route.storedBytes(), took.fetch()));
         learned.put(REBUILD, rate(REBUILD, "").learn(raw, took.rebuild()));
         if (members > 0) {
-            learned.put(PLACE, rate(PLACE, "").learn(raw, took.place().dividedBy(members)));
+            learned.put(INSTALL, rate(INSTALL, "").learn(raw, took.place().dividedBy(members)));
             learned.put(START, rate(START, "").learn(raw, took.start()));
-            learned.put(PROVE, rate(PROVE, "").learn(raw, took.prove()));
+            learned.put(VERIFY, rate(VERIFY, "").learn(raw, took.prove()));
         }
         return new RestoreRates(FORMAT, learned);
     }

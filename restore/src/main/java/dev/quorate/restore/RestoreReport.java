@@ -4,9 +4,9 @@ import dev.quorate.backup.catalog.DrillRecord.Phases;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
 import dev.quorate.restore.verify.RestoreVerification;
 
-/// What a restore as a new cluster did.
+/// The result of a restore into a new cluster.
 ///
-/// @param lineage of the new cluster: its backups will carry it
+/// @param lineage the lineage of the new cluster, which its backups will carry
 public record RestoreReport(
         String cluster,
         String lineage,

@@ -35,13 +35,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
 
-/// Brings a moment back as a new cluster. Interrupted anywhere, the same call goes on.
-///
-/// @param archive where the data is
-/// @param plan what was decided
-/// @param tools what is left to etcd's own programs
+/// Restores a point in time into a new cluster. After an interruption, the same call resumes.
 public record Restorer(RestoreSource archive, RestorePlan plan, InstantSource clock, Tools tools) {
-    /// @param writer makes the members' data from a snapshot
+    /// The parts that need real etcd programs, which tests replace.
+    ///
+    /// @param writer creates member data directories from a snapshot
     public record Tools(
             BiFunction<EtcdBinaries, Path, RestoredData> writer,
             BiFunction<String, RebuildResult, RestoreVerifier> prover) {
@@ -52,7 +50,7 @@ public record Restorer(RestoreSource archive, RestorePlan plan, InstantSource cl
         this(archive, plan, clock, Tools.OFFICIAL);
     }
 
-    /// Where the data of a restored cluster comes from, as its record keeps it.
+    /// Returns the origin to store in the record of the restored cluster.
     public static String origin(RestorePlan plan) {
         return new LineageOrigin(
                         plan.choice().route().base().manifest().cluster(),
@@ -61,7 +59,7 @@ public record Restorer(RestoreSource archive, RestorePlan plan, InstantSource cl
                 .toString();
     }
 
-    /// @param cluster prepared with [#origin], its members not founded yet or not all
+    /// @param cluster a cluster prepared with [#origin] and not yet fully bootstrapped
     public RestoreReport run(
             Cluster cluster,
             EtcdBinaries binaries,
@@ -75,7 +73,7 @@ public record Restorer(RestoreSource archive, RestorePlan plan, InstantSource cl
             refuseOther(cluster);
             var placements = ClusterRegistry.placements(cluster.spec());
             var scratch = ScratchDirectory.at(cluster.state().scratch());
-            // Where one member has its data, all others must get the same.
+            // Once one member has its data, all others must get the same.
             var parts =
                     cluster.begun()
                             ? archive.goneOnWith(
@@ -85,13 +83,12 @@ public record Restorer(RestoreSource archive, RestorePlan plan, InstantSource cl
             var rebuilding = new SnapshotRebuilder(parts, plan, clock);
             var file = scratch.file();
             var tool = tools.writer().apply(binaries, file);
-            // What a killed run has left half done must not count against this one.
+            // Files left by a killed run must not count against the free space.
             forget(tool, cluster.spec(), placements);
             copies(cluster.spec(), placements, scratch, rebuilding.bytesMax()).requireRoom();
             rebuilding.requireRoom(scratch, scratch);
-            // Typed again, now-15m would mean another moment. Which deletion was the last of all
-            // can
-            // still change, with what is archived meanwhile.
+            // On a rerun, now-15m would mean another point in time. Targets without a time are
+            // resolved again, because the archive may have grown.
             if (plan.choice().target().timed() && binding(cluster).isEmpty()) {
                 RestoreCheckpoint.of(plan, origin(plan)).momentAlone().write(cluster.state());
             }
@@ -116,8 +113,7 @@ public record Restorer(RestoreSource archive, RestorePlan plan, InstantSource cl
                 var source = plan.choice().route().base().manifest().clusterId();
                 var proof = tools.prover().apply(source, rebuilt.store().rebuilt()).prove(cluster);
                 var proven = clock.instant();
-                // While the record says that it is being founded, the same command comes by here
-                // again.
+                // Clean up first: a rerun gets here only while the cluster is still bootstrapping.
                 forget(tool, cluster.spec(), placements);
                 cluster.state().write(record.in(State.ACTIVE));
                 var placing = report.placing();
@@ -135,7 +131,7 @@ public record Restorer(RestoreSource archive, RestorePlan plan, InstantSource cl
                                 Duration.between(founded, proven)));
             } catch (OperatorException | IOException failed) {
                 try {
-                    // What is half done can be as large as the database, where others live, too.
+                    // Partial files can be as large as the database, on a disk that others use too.
                     hold.check();
                     forget(tool, cluster.spec(), placements);
                 } catch (OperatorException | IOException left) {
@@ -148,8 +144,8 @@ public record Restorer(RestoreSource archive, RestorePlan plan, InstantSource cl
         }
     }
 
-    /// Removes what a killed run has left half done of a cluster that is ended instead. It can be
-    /// as large as the database, and no record names it. To be called by whoever holds the cluster.
+    /// Removes the partial files of a killed restore when its cluster is destroyed. They can be as
+    /// large as the database, and no record lists them. The caller must hold the cluster lock.
     public static void giveUp(Cluster cluster, EtcdBinaries binaries)
             throws IOException, InterruptedException {
         var scratch = ScratchDirectory.at(cluster.state().scratch());
@@ -168,7 +164,7 @@ public record Restorer(RestoreSource archive, RestorePlan plan, InstantSource cl
         }
     }
 
-    /// What an interrupted run has placed needs no room any more.
+    /// Leaves out members whose data an interrupted run has already installed.
     private static DiskSpaceCheck copies(
             ClusterSpec spec, List<Placement> placements, ScratchDirectory scratch, long bytes)
             throws IOException {
@@ -189,19 +185,21 @@ public record Restorer(RestoreSource archive, RestorePlan plan, InstantSource cl
             throw new OperatorException(
                     Failure.REFUSED,
                     ErrorCode.OTHER_RESTORE_PENDING,
-                    "%s is being made from %s, not from %s"
+                    "cannot restore from %3$s: cluster %1$s is already being created from %2$s"
                             .formatted(
                                     cluster.name(),
-                                    record.origin().isEmpty() ? "nothing" : record.origin(),
+                                    record.origin().isEmpty() ? "scratch" : record.origin(),
                                     origin(plan)),
                     "Nothing was changed.",
-                    "finish that first, or give it up: quorate cluster destroy " + cluster.name());
+                    "rerun the unfinished command, or discard the cluster:\n"
+                            + "quorate cluster destroy "
+                            + cluster.name());
         }
     }
 
-    /// From the first decision on, every run of this restore places the same data. Before it
-    /// nothing was placed: who finds what was fetched damaged may ask for another moment, and the
-    /// newest one is still to be the newest.
+    /// Writes the checkpoint that makes every later run install the same data. It is written only
+    /// now so that, if the fetched data is corrupt, the user can still choose another target and
+    /// `--latest` still means the latest.
     private void decide(Cluster cluster, RebuiltSnapshot store) throws IOException {
         if (binding(cluster).isEmpty()) {
             cluster.state().write(from(cluster.record(), origin(plan)));

@@ -12,21 +12,22 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 
-/// Fetches what a plan needs and writes the file of it: what a restore to a file is, and the first
-/// half of one to a cluster.
+/// Fetches the inputs of a plan and writes the snapshot file. This is all of a restore to a file,
+/// and the first half of a restore into a cluster.
 public record SnapshotRebuilder(RestoreSource archive, RestorePlan plan, InstantSource clock) {
-    /// Room for what is written beside what is read, and for pages that are not full.
+    /// Allows for overhead and for pages that are not full.
     private static final double SPARE = 1.2;
 
-    /// @param fetch how long that took
+    /// The rebuilt snapshot and the durations of both phases.
     public record Result(RebuiltSnapshot store, Duration fetch, Duration rebuild) {}
 
-    /// How large the file gets at most.
+    /// Returns an upper bound for the size of the file.
     public long bytesMax() {
         return (long) (plan.choice().route().rawBytes() * SPARE);
     }
 
-    /// @throws dev.quorate.OperatorException when there is too little for what is read and written
+    /// @throws dev.quorate.OperatorException if there is too little space for the inputs and the
+    ///   output
     void requireRoom(ScratchDirectory materials, ScratchDirectory output) throws IOException {
         long bytes = bytesMax();
         boolean together =
@@ -36,11 +37,11 @@ public record SnapshotRebuilder(RestoreSource archive, RestorePlan plan, Instant
         output.require(bytes);
     }
 
-    /// Nothing is left behind but the file.
+    /// Writes the file and removes all temporary files.
     ///
-    /// @param target must not exist, its directory must
-    /// @param materials where snapshot and changes lie meanwhile
-    /// @param output where the target is, or will be
+    /// @param target a file that does not exist, in a directory that does
+    /// @param materials the directory for the fetched snapshot and changes
+    /// @param output the directory of the target
     public Result to(
             Path target,
             ScratchDirectory materials,

@@ -1,4 +1,4 @@
-/// Brings a cluster back from what is kept: choose, rebuild, place, prove.
+/// Restores a cluster from its backups: plan, rebuild, install, verify.
 @NullMarked
 package dev.quorate.restore;
 

@@ -16,7 +16,7 @@ class DiskSpaceCheckTest {
     @TempDir private Path root;
 
     @Test
-    void allThatOneDiskGetsHasToFitOnIt() throws Exception {
+    void addsUpEverythingWrittenToOneFileSystem() throws Exception {
         var third = Files.getFileStore(root).getUsableSpace() / 3;
         var one = root.resolve("data/dev");
 

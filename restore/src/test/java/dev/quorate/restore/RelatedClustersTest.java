@@ -17,7 +17,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
 
-/// Which revisions the clients of a cluster can have seen in what was restored from it.
+/// Tests the highest revision that clients may have seen in clusters linked by restores.
 class RelatedClustersTest {
     @TempDir private Path root;
     private StateDirectory home;
@@ -49,7 +49,7 @@ class RelatedClustersTest {
     }
 
     @Test
-    void whatWasRestoredFromAClusterCountsForTheNextRestoreOfIt() throws Exception {
+    void countsClustersRestoredFromTheSource() throws Exception {
         assertThat(highest("prod")).isZero();
 
         restored("second", "prod", 1_000);
@@ -59,7 +59,7 @@ class RelatedClustersTest {
     }
 
     @Test
-    void aClusterWhoseNameAnotherTookStillCounts() throws Exception {
+    void countsRetiredClusterWhoseNameWasReused() throws Exception {
         restored("second", "prod", 1_000);
         home.retire("second", "second1000");
         restored("second", "prod", 500);
@@ -68,7 +68,7 @@ class RelatedClustersTest {
     }
 
     @Test
-    void oneRecordThatCannotBeReadKeepsNobodyFromBeingRestored() throws Exception {
+    void unreadableCheckpointAddsOneBumpAndDoesNotFail() throws Exception {
         restored("second", "prod", 1_000);
         restored("third", "prod", 2_000);
         var record = root.resolve("clusters/third/records/restore.json");
@@ -77,9 +77,9 @@ class RelatedClustersTest {
         assertThat(highest("prod")).isEqualTo(1_000 + RevisionBump.REVISIONS);
     }
 
-    /// Clients went from one to the next.
+    /// Clients may have moved from one cluster to the next.
     @Test
-    void whatWasRestoredFromARestoredOneCountsForAllOfThem() throws Exception {
+    void followsRestoresTransitively() throws Exception {
         restored("second", "prod", 1_000);
         restored("third", "second", 2_000);
         restored("fourth", "prod", 3_000);

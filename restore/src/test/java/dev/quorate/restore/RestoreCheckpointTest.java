@@ -44,7 +44,7 @@ class RestoreCheckpointTest {
     }
 
     @Test
-    void staysWithTheClusterThatIsMade() throws Exception {
+    void isStoredWithTheNewCluster() throws Exception {
         var home = new FileClusterState(root);
         var plan = plan(new RestoreTarget.Latest(), 40, RevisionBump.beyond(60));
 
@@ -58,9 +58,9 @@ class RestoreCheckpointTest {
         assertThat(read.asks(new RestoreTarget.Revision(40))).isFalse();
     }
 
-    /// Merged with later segments, those that were read may tell of other leases.
+    /// After a merge with later segments, the archive may report different leases.
     @Test
-    void whoGoesOnFindsTheSameLeases() throws Exception {
+    void storesLeasesForResuming() throws Exception {
         var home = new FileClusterState(root);
         var plan = plan(new RestoreTarget.Latest(), 40, RevisionBump.beyond(60));
         var found = new ArchivedLeases(Map.of(7L, 60L, -8L, 90L), Set.of(-8L));
@@ -73,7 +73,7 @@ class RestoreCheckpointTest {
     }
 
     @Test
-    void anotherSnapshotIsAnotherDecision() throws Exception {
+    void doesNotMatchPlanWithAnotherBackup() throws Exception {
         var plan = plan(new RestoreTarget.Latest(), 40, RevisionBump.beyond(60));
         var decided = RestoreCheckpoint.of(plan, "dev/x@40");
         var base = plan.choice().route().base().id();
@@ -84,7 +84,7 @@ class RestoreCheckpointTest {
     }
 
     @Test
-    void aLaterMomentOrAnotherBumpIsAnotherDecision() throws Exception {
+    void doesNotMatchPlanWithAnotherRevisionOrBump() throws Exception {
         var latest = new RestoreTarget.Latest();
         var decided = RestoreCheckpoint.of(plan(latest, 40, RevisionBump.beyond(60)), "dev/x@40");
 

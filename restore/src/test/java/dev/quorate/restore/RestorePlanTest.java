@@ -21,7 +21,7 @@ class RestorePlanTest {
     @TempDir private Path root;
 
     @Test
-    void clientsNeedNothingNewWhereTheAuthoritiesStay() throws Exception {
+    void warnsAboutClientCertificatesOnlyWithNewCas() throws Exception {
         try (var shelf = new Shelf(root)) {
             var choice =
                     new RestorePoint(

@@ -34,7 +34,7 @@ class RestoreRatesTest {
     }
 
     @Test
-    void guessesOnlyOnce() throws Exception {
+    void usesDefaultsUntilFirstMeasurement() throws Exception {
         var before = RestoreRates.read(root).estimate(route(), STORE, 3);
         RestoreRates.read(root).learn(route(), STORE, 3, TOOK).write(root);
         var after = RestoreRates.read(root).estimate(route(), STORE, 3);
@@ -44,9 +44,9 @@ class RestoreRatesTest {
         assertThat(after.phases()).isEqualTo(TOOK);
     }
 
-    /// Whoever has to restore while disks fail is not to be held up by it.
+    /// A failing disk must not block a restore.
     @Test
-    void aFileThatCannotBeReadIsNoneAtAll() throws Exception {
+    void ignoresUnreadableFile() throws Exception {
         var file = Files.writeString(root.resolve("restore-rates.json"), "");
         assertThat(RestoreRates.read(root).estimate(route(), STORE, 3).firstGuess()).isTrue();
 
@@ -56,7 +56,7 @@ class RestoreRatesTest {
     }
 
     @Test
-    void theHomeOfANewerProgramIsLeftAlone() throws Exception {
+    void doesNotWriteToStateDirectoryOfNewerFormat() throws Exception {
         Files.writeString(root.resolve("home.json"), "{\"format\": 99, \"managerUid\": \"x\"}");
 
         RestoreRates.read(root).learn(route(), STORE, 0, TOOK).write(root);
@@ -65,14 +65,14 @@ class RestoreRatesTest {
     }
 
     @Test
-    void whatOneStoreGivesSaysNothingOfAnother() throws Exception {
+    void measuresEachBackupStoreSeparately() throws Exception {
         var rates = new RestoreRates(1, Map.of()).learn(route(), STORE, 3, TOOK);
 
         assertThat(rates.estimate(route(), "s3://other/x", 3).firstGuess()).isTrue();
     }
 
     @Test
-    void aFileTakesNoMembers() throws Exception {
+    void estimatesOnlyFetchAndRebuildForFile() throws Exception {
         var phases = new RestoreRates(1, Map.of()).estimate(route(), STORE, 0).phases();
 
         assertThat(phases.place()).isZero();
@@ -81,7 +81,7 @@ class RestoreRatesTest {
     }
 
     @Test
-    void muchDataTeachesTheRateAndLittleTheRest() {
+    void learnsThroughputFromLargeAndFixedCostFromSmallRestores() {
         var rate =
                 PhaseRate.guess(5, 1e9)
                         .learn(1000, Duration.ofSeconds(1))

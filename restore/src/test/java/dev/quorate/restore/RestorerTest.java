@@ -47,7 +47,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 
-/// A restore that is refused before it begins.
+/// Tests restores that fail before any member starts.
 class RestorerTest {
     private static final InstantSource CLOCK = InstantSource.system();
 
@@ -56,11 +56,11 @@ class RestorerTest {
     private Cluster cluster;
     private final List<String> forgotten = new ArrayList<>();
 
-    /// etcd's tool, which has nothing to write.
+    /// A fake restore tool that only records cleanups.
     private record Forgetting(List<String> forgotten) implements RestoredData {
         @Override
         public Path prepare(String member, List<Peer> peers, String incarnation, Path near) {
-            throw new AssertionError("there is no room for " + member);
+            throw new AssertionError("must not be called for " + member);
         }
 
         @Override
@@ -108,7 +108,7 @@ class RestorerTest {
                 ErrorCode.SCRATCH_SPACE, plan(new RestoreTarget.Latest(), shelf.tooLarge(50)));
     }
 
-    /// The shelf has a manifest, and no data.
+    /// The fixture stores a manifest without its data.
     private void expectDamaged(RestoreTarget target) throws IOException {
         expectRefusal(ErrorCode.BACKUP_DAMAGED, plan(target, shelf.base(50)));
     }
@@ -141,9 +141,9 @@ class RestorerTest {
         return new EtcdBinaries(EtcdVersion.DEFAULT, root, ReleaseOrigin.CONFIGURED, "", digests);
     }
 
-    /// What a file is made of lies in the manager's home meanwhile.
+    /// The inputs are staged in the state directory, which may share a disk with the output.
     @Test
-    void twoDirectoriesOfOneDiskNeedRoomTogether() throws IOException {
+    void addsUpSpaceForDirectoriesOnOneFileSystem() throws IOException {
         var half = shelf.sized(50, Files.getFileStore(root).getUsableSpace() / 2);
         var rebuilding =
                 new SnapshotRebuilder(archive(), plan(new RestoreTarget.Latest(), half), CLOCK);
@@ -156,17 +156,17 @@ class RestorerTest {
                         refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.SCRATCH_SPACE));
     }
 
-    /// When there is room, the same command is to bring back the newest revision of that day.
+    /// Once there is space, the same command must restore what is then the latest revision.
     @Test
-    void whereThereIsNoRoomNothingIsDecided() throws IOException {
+    void writesNoCheckpointWithoutDiskSpace() throws IOException {
         expectNoRoom();
 
         assertThat(RestoreCheckpoint.read(cluster.state())).isEmpty();
     }
 
-    /// What is advised then is another moment, and more may have been stored until it is typed.
+    /// The error suggests another target, and the archive may grow before the next attempt.
     @Test
-    void whereNothingCouldBeFetchedNothingIsDecided() throws IOException {
+    void writesNoCheckpointWhenFetchFails() throws IOException {
         expectDamaged(new RestoreTarget.Latest());
         expectDamaged(new RestoreTarget.Revision(50));
         expectDamaged(new RestoreTarget.BeforeDelete(new byte[] {1}, Optional.empty()));
@@ -175,7 +175,7 @@ class RestorerTest {
     }
 
     @Test
-    void aTimeStaysTheMomentThatItMeantAtFirst() throws IOException {
+    void fixesRevisionOfTimeTargetOnFirstRun() throws IOException {
         expectDamaged(minutesAgo());
 
         assertThat(RestoreCheckpoint.read(cluster.state()))
@@ -185,7 +185,7 @@ class RestorerTest {
     }
 
     @Test
-    void soDoesTheLastDeletionBeforeATime() throws IOException {
+    void fixesRevisionOfDeletionBeforeTimeOnFirstRun() throws IOException {
         var target = new RestoreTarget.BeforeDelete(new byte[] {1}, Optional.of(minutesAgo()));
 
         expectDamaged(target);
@@ -194,16 +194,16 @@ class RestorerTest {
                 .hasValueSatisfying(decided -> assertThat(decided.asks(target)).isTrue());
     }
 
-    /// As is advised then.
+    /// The error message suggests this.
     @Test
-    void whereTheBackupForATimeIsDamagedAnotherCanBeTaken() throws IOException {
+    void allowsAnotherTargetWhenBackupForTimeIsCorrupt() throws IOException {
         expectDamaged(minutesAgo());
 
         expectRefusal(ErrorCode.BACKUP_DAMAGED, plan(new RestoreTarget.Latest(), shelf.base(40)));
     }
 
     @Test
-    void aTimeForWhichMembersMayHaveDataKeepsItsBackup() throws IOException {
+    void retainsCheckpointOnceMembersMayHaveData() throws IOException {
         var plan = plan(minutesAgo(), shelf.base(50));
         var decided = RestoreCheckpoint.of(plan, Restorer.origin(plan));
         decided.write(cluster.state());
@@ -216,14 +216,14 @@ class RestorerTest {
     }
 
     @Test
-    void whatAKilledRunLeftHalfDoneIsRemovedBeforeTheRoomIsMeasured() throws IOException {
+    void removesPartialFilesBeforeCheckingDiskSpace() throws IOException {
         expectNoRoom();
 
         assertThat(forgotten).containsExactly("again-1");
     }
 
     @Test
-    void whatIsHalfDoneIsRemovedWhenItFails() throws IOException {
+    void removesPartialFilesOnFailure() throws IOException {
         expectDamaged(new RestoreTarget.Latest());
 
         assertThat(forgotten).containsExactly("again-1", "again-1");

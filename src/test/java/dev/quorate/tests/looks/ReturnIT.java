@@ -159,7 +159,7 @@ class ReturnIT {
         var estimate = estimate();
         assertThat(guess.path("firstGuess").asBoolean()).isTrue();
         assertThat(estimate.path("firstGuess").asBoolean()).isFalse();
-        for (var phase : List.of("fetch", "rebuild", "place", "start", "prove")) {
+        for (var phase : List.of("fetch", "rebuild", "install", "start", "verify")) {
             assertThat(estimate.path(phase).asDouble())
                     .as(phase)
                     .isCloseTo(drill.path("seconds").path(phase).asDouble(), within(0.02));

@@ -174,10 +174,7 @@ class AttackIT {
 
     private static void expectOfferedInsteadOfTheLatest(long revision) throws Exception {
         restore(bench.manager, "--latest")
-                .expectRefusal(
-                        13,
-                        "the newest moment cannot be brought back",
-                        "--to-revision " + revision);
+                .expectRefusal(13, "cannot restore the latest point", "--to-revision " + revision);
         assertThat(expectTruth("--to-revision", "" + revision)).isEqualTo(revision);
     }
 
@@ -257,7 +254,7 @@ class AttackIT {
         replace(manifest, signed(read(manifest)));
 
         restore(bench.manager, "--to-snapshot", newer)
-                .expectRefusal(12, "signed with the key", "--to-snapshot " + older);
+                .expectRefusal(12, "signed by the untrusted key", "--to-snapshot " + older);
         assertThat(expectTruth("--latest")).isEqualTo(last);
         expectNamed(newer, "signed by another key");
     }
@@ -270,7 +267,7 @@ class AttackIT {
         replace(manifest, JSON.writeValueAsBytes(fields));
 
         restore(bench.manager, "--to-snapshot", newer)
-                .expectRefusal(13, "wrong signature", "--to-snapshot " + older);
+                .expectRefusal(13, "invalid signature", "--to-snapshot " + older);
         assertThat(expectTruth("--latest")).isEqualTo(last);
         expectNamed(newer, "");
     }
@@ -442,7 +439,8 @@ class AttackIT {
         var elsewhere = new InProcess(root.resolve("elsewhere"));
         var there = "file://" + store.getParent();
 
-        restore(elsewhere, "--latest", "--store", there).expectRefusal(12, "signed with the key");
+        restore(elsewhere, "--latest", "--store", there)
+                .expectRefusal(12, "signed by the untrusted key");
         assertThat(expectTruth(elsewhere, "--latest", "--store", there, "--trust", fingerprint))
                 .isEqualTo(last);
     }

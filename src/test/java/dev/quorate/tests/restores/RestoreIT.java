@@ -270,7 +270,7 @@ class RestoreIT {
 
         assertThat(plan.get("reachable").asBoolean()).isTrue();
         assertThat(plan.get("base").get("id").asString()).isEqualTo(backup.get("id").asString());
-        assertThat(plan.get("caveats").toString()).contains("certificates are new");
+        assertThat(plan.get("caveats").toString()).contains("gets new CAs");
         owner.run("cluster", "status", "-c", "x").expectRefusal(5, "x");
     }
 

@@ -68,9 +68,9 @@ public record DrillRecord(
             return Map.of(
                     "fetch", fetch.toMillis(),
                     "rebuild", rebuild.toMillis(),
-                    "place", place.toMillis(),
+                    "install", place.toMillis(),
                     "start", start.toMillis(),
-                    "prove", prove.toMillis());
+                    "verify", prove.toMillis());
         }
     }
 
@@ -118,9 +118,9 @@ public record DrillRecord(
                 new Phases(
                         duration(took, "fetch"),
                         duration(took, "rebuild"),
-                        duration(took, "place"),
+                        duration(took, "install"),
                         duration(took, "start"),
-                        duration(took, "prove")),
+                        duration(took, "verify")),
                 duration(took, "compare"),
                 fields.number("storedBytes", 0),
                 fields.text("toolVersion"),

@@ -96,7 +96,7 @@ final class RecoveryMetrics {
                             Type.GAUGE,
                             List.of("cluster", "phase"),
                             "the recovery time that the last one measured, as far as it came, in"
-                                    + " its phases: `fetch`, `rebuild`, `place`, `start`, `prove`",
+                                + " its phases: `fetch`, `rebuild`, `install`, `start`, `verify`",
                             RecoveryMetrics::phases),
                     objective(
                             "quorate_rpo_objective_seconds",

@@ -11,8 +11,7 @@ import java.util.Optional;
 class DrillViewTest {
     @Test
     void aDrillThatEndedBeforeItComparedAnythingSaysNothingOfThat() {
-        var damaged =
-                DrillServiceTest.drill(140, 0, Optional.of("what is kept cannot be restored"));
+        var damaged = DrillServiceTest.drill(140, 0, Optional.of("cannot restore the backup"));
         var passed = DrillServiceTest.drill(140, 9, Optional.empty());
 
         assertThat(new DrillView(damaged).lines()).noneMatch(line -> line.contains("compared"));

@@ -31,7 +31,7 @@ class ObjectivesTest {
             Files.writeString(
                     cluster.resolve("records/last-drill.json"),
                     """
-                    {"format": 1, "at": "2026-03-01T11:00:00Z", "problem": %s, "tookMillis": %d, "revision": 41}
+                    {"format": 1, "at": "2026-03-01T11:00:00Z", "problem": %s, "tookMillis": %d, "phases": {}, "revision": 41}
                     """
                             .formatted(problem, tookMillis));
             return shell.type("cluster", "status", NAME, "--deadline", "20s");

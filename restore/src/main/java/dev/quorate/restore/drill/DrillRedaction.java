@@ -3,10 +3,10 @@ package dev.quorate.restore.drill;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.restore.plan.RestoreTarget;
 
-/// What the record of a drill may say, which lies in the clear: where backups are encrypted no key,
-/// and no hash, which would tell whether a guess of what is in them is right.
+/// Keeps secrets out of drill records, which are not encrypted. For encrypted backups it omits key
+/// names, and hashes, which could confirm a guess about the contents.
 ///
-/// @param sealed whether they are encrypted
+/// @param sealed whether the backups are encrypted
 record DrillRedaction(boolean sealed) {
     private static final long NO_HASH = 0;
 
@@ -20,14 +20,14 @@ record DrillRedaction(boolean sealed) {
         return sealed ? NO_HASH : hash;
     }
 
-    /// @param differing keys by name
-    /// @param person is told what the record leaves out
-    String problem(String inNumbers, String differing, TransferListener person) {
-        var whole = inNumbers + ": " + differing;
+    /// @param details details that may name keys
+    /// @param listener receives the details that the record omits
+    String problem(String summary, String details, TransferListener listener) {
+        var whole = summary + ": " + details;
         if (!sealed) {
             return whole;
         }
-        person.note(whole);
-        return inNumbers;
+        listener.note(whole);
+        return summary;
     }
 }

@@ -43,9 +43,9 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// Restores for practice, by the same steps as in earnest: fetch, rebuild, the official tool,
-/// start, prove. Then every key is read back, and all of it is removed. Whatever interrupts it, the
-/// next drill of this cluster ends and removes what is left.
+/// Runs a restore drill with the same steps as a real restore: fetch, rebuild, install, start and
+/// verify. It then compares every key and removes the scratch cluster. If a drill is interrupted,
+/// the next drill of the same cluster cleans up.
 public final class DrillRunner {
     private static final Duration READ_DEADLINE = Duration.ofSeconds(60);
 
@@ -54,12 +54,11 @@ public final class DrillRunner {
     private final RestorePlan plan;
     private final Setting setting;
 
-    /// What a drill needs beside its plan.
+    /// The settings of a drill.
     ///
-    /// @param members of the scratch cluster: 1, 3, 5 or 7
-    /// @param ports of this machine
-    /// @param person who asked for it
-    /// @param timeout to start the members
+    /// @param members the size of the scratch cluster: 1, 3, 5 or 7
+    /// @param person the user who started the drill
+    /// @param timeout the time allowed for the members to start
     public record Setting(
             int members,
             EtcdBinaries binaries,
@@ -69,7 +68,6 @@ public final class DrillRunner {
             Duration timeout,
             InstantSource clock) {}
 
-    /// @param home the manager's
     public DrillRunner(
             StateDirectory home, RestoreSource archive, RestorePlan plan, Setting setting) {
         this.home = home;
@@ -78,17 +76,17 @@ public final class DrillRunner {
         this.setting = setting;
     }
 
-    /// Who is told how far it is.
+    /// The receivers of progress.
     ///
-    /// @param damage is told what is wrong with what is kept, and what to do: the record of a drill
-    ///   says less of it
+    /// @param damage receives the full error for a corrupt backup, including the remedy, which the
+    ///   drill record omits
     public record Listeners(
             OperationListener steps,
             TransferListener transfer,
             Consumer<OperatorException> damage) {}
 
-    /// @return what was found, also when the content differs or what is kept is damaged; what keeps
-    ///   the drill from being held at all, such as a store out of reach, is thrown
+    /// Runs the drill. Different contents or a corrupt backup yield a failed record. A problem that
+    /// prevents the drill, such as an unreachable backup store, is thrown.
     public DrillRecord run(Listeners listeners) throws IOException, InterruptedException {
         var manifest = plan.choice().route().base().manifest();
         archive.backups().requireOpenable(manifest);
@@ -108,19 +106,19 @@ public final class DrillRunner {
         }
     }
 
-    /// Snapshot and changes stay beside all that is made of them until every key is compared.
+    /// Includes the fetched snapshot and changes, which stay on disk until every key is compared.
     private long bytesMax() {
         long rebuilt = new SnapshotRebuilder(archive, plan, setting.clock()).bytesMax();
         return plan.choice().route().rawBytes()
                 + DiskSpaceCheck.bytesFor(rebuilt, setting.members());
     }
 
-    /// One drill, as far as it came.
+    /// The progress and measurements of one drill.
     private final class Attempt {
         private final StateDirectory scratchHome;
         private final Manifest manifest;
         private final Listeners listeners;
-        private final DrillRedaction discretion;
+        private final DrillRedaction redaction;
         private final Instant began = setting.clock().instant().truncatedTo(ChronoUnit.MILLIS);
         private Duration fetch = Duration.ZERO;
         private Duration rebuild = Duration.ZERO;
@@ -137,7 +135,7 @@ public final class DrillRunner {
             this.scratchHome = scratchHome;
             this.manifest = manifest;
             this.listeners = listeners;
-            this.discretion = new DrillRedaction(manifest.seal().isPresent());
+            this.redaction = new DrillRedaction(manifest.seal().isPresent());
         }
 
         void run() throws IOException, InterruptedException {
@@ -160,11 +158,11 @@ public final class DrillRunner {
             }
         }
 
-        /// What is said of damage may tell hashes of what is kept.
+        /// Redacts the error, which may contain hashes of the data.
         String damage(OperatorException found) {
             listeners.damage().accept(found);
-            return discretion.problem(
-                    "what is kept cannot be restored", found.problem(), listeners.transfer());
+            return redaction.problem(
+                    "cannot restore the backup", found.problem(), listeners.transfer());
         }
 
         private void serve(RebuiltSnapshot store, StagedInputs materials)
@@ -188,12 +186,12 @@ public final class DrillRunner {
                                         new EtcdutlRestore(
                                                 setting.binaries(), store.rebuilt().file())),
                                 listeners.steps());
-                var founded = setting.clock().instant();
+                var started = setting.clock().instant();
                 placing = report.placing();
-                start = Duration.between(placed, founded).minus(placing);
+                start = Duration.between(placed, started).minus(placing);
                 var proof =
                         new RestoreVerifier(manifest.clusterId(), store.rebuilt()).prove(cluster);
-                prove = Duration.between(founded, setting.clock().instant());
+                prove = Duration.between(started, setting.clock().instant());
                 hashKv = proof.hashKv();
                 compare(cluster, materials, proof);
             }
@@ -222,7 +220,7 @@ public final class DrillRunner {
         private void compare(Cluster cluster, StagedInputs materials, RestoreVerification proof)
                 throws IOException, InterruptedException {
             var from = setting.clock().instant();
-            listeners.transfer().begun("reading every key back", 0);
+            listeners.transfer().begun("comparing all keys", 0);
             var endpoints = cluster.spec().hosts().stream().map(Observer::endpoint).toList();
             try (var served =
                     KeyValueClient.of(endpoints, Cluster.tls(cluster.pki()), READ_DEADLINE)) {
@@ -232,13 +230,16 @@ public final class DrillRunner {
                 problem =
                         comparison
                                 .problem()
-                                .map(inNumbers ->
-                                        discretion.problem(
-                                                inNumbers,
+                                .map(summary ->
+                                        redaction.problem(
+                                                summary,
                                                 comparison.differing(),
                                                 listeners.transfer()));
             } catch (EtcdException unanswered) {
-                problem = Optional.of("it did not serve: " + unanswered.getMessage());
+                problem =
+                        Optional.of(
+                                "cannot read from the restored cluster: "
+                                        + unanswered.getMessage());
             }
             compared = Duration.between(from, setting.clock().instant());
         }
@@ -250,11 +251,11 @@ public final class DrillRunner {
                     route.lineage(),
                     manifest.id(),
                     route.revision(),
-                    discretion.target(plan.choice().target()),
+                    redaction.target(plan.choice().target()),
                     plan.shape().version().toString(),
                     setting.members(),
                     keys,
-                    discretion.hashKv(hashKv),
+                    redaction.hashKv(hashKv),
                     problem,
                     new DrillRecord.Phases(fetch, rebuild, placing, start, prove),
                     compared,

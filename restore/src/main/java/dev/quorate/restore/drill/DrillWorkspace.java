@@ -15,9 +15,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 
-/// Where the drills of one cluster take place: a home of its own, apart from that of the manager,
-/// so that nothing which they make is mistaken for a cluster. All of it was made by drills, and all
-/// of it is removed: what this one made, and what one that was killed left behind.
+/// A separate state directory for the drills of one cluster, so that a scratch cluster is never
+/// mistaken for a real one. Its contents are removed before and after each drill.
 final class DrillWorkspace implements AutoCloseable {
     private static final Duration END_DEADLINE = Duration.ofSeconds(30);
 
@@ -29,11 +28,11 @@ final class DrillWorkspace implements AutoCloseable {
         this.lock = lock;
     }
 
-    /// Takes the place, and clears it.
+    /// Locks the workspace and clears it.
     ///
-    /// @param home the manager's
-    /// @throws OperatorException [Failure.BUSY] while another drill is under way; likewise when the
-    ///   home is not ours to write to
+    /// @param home the real state directory
+    /// @throws OperatorException [Failure#BUSY] if another drill is in progress; also if the state
+    ///   directory is not writable
     static DrillWorkspace take(StateDirectory home, String cluster)
             throws IOException, InterruptedException {
         var drills = drills(home);
@@ -47,9 +46,10 @@ final class DrillWorkspace implements AutoCloseable {
             throw new OperatorException(
                     Failure.BUSY,
                     ErrorCode.DRILL_IN_PROGRESS,
-                    "another drill of cluster %s is under way".formatted(cluster),
+                    "another drill of cluster %s is in progress".formatted(cluster),
                     "Nothing was changed.",
-                    "wait for its end: quorate dr status -c " + cluster);
+                    "wait for the drill to finish, then check its result:\nquorate dr status -c "
+                            + cluster);
         }
         var place = new DrillWorkspace(drills.resolve(cluster), lock);
         try {
@@ -61,7 +61,8 @@ final class DrillWorkspace implements AutoCloseable {
         }
     }
 
-    /// What another user makes there would keep the daemon of its owner from drills for good.
+    /// Takes the state directory lock, which checks ownership: files created by another user would
+    /// block the daemon's drills permanently.
     private static Path drills(StateDirectory home) throws IOException {
         try (var _ = home.lock()) {
             return home.drills();
@@ -85,9 +86,9 @@ final class DrillWorkspace implements AutoCloseable {
             throw new OperatorException(
                     Failure.FAILED,
                     ErrorCode.DRILL_CLEANUP_FAILED,
-                    "processes of an earlier drill in %s do not end".formatted(directory),
+                    "cannot stop the processes of an earlier drill in %s".formatted(directory),
                     "Nothing else was changed.",
-                    "end them, then run the same command again");
+                    "kill the processes, then run the same command again");
         }
         DurableFiles.deleteTree(directory);
     }
@@ -106,7 +107,7 @@ final class DrillWorkspace implements AutoCloseable {
             }
         }
         if (Files.exists(directory)) {
-            throw new IOException(directory + " could not be removed");
+            throw new IOException("cannot remove " + directory);
         }
     }
 }

@@ -10,14 +10,14 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 
-/// The last drill that this manager held of a cluster, on its own disk: for those who must not wait
-/// for a store. The store has all of them.
+/// The result of a cluster's last drill, cached in the state directory for readers that must not
+/// wait for the backup store.
 ///
-/// @param at when it began
-/// @param problem empty when it passed
-/// @param tookMillis the recovery time, as far as it came
-/// @param phases what of it each phase took, by name; empty where an older program wrote it
-/// @param passedAt when the last one began that passed
+/// @param at the start time
+/// @param problem empty if the drill passed
+/// @param tookMillis the recovery time, up to the failure if there was one
+/// @param phases milliseconds by phase name
+/// @param passedAt the start time of the last drill that passed
 public record LatestDrill(
         int format,
         Instant at,
@@ -29,7 +29,7 @@ public record LatestDrill(
     private static final int FORMAT = 1;
 
     public LatestDrill {
-        phases = phases == null ? Map.of() : Map.copyOf(phases);
+        phases = Map.copyOf(phases);
         passedAt = problem.isEmpty() ? Optional.of(at) : passedAt;
     }
 
@@ -47,7 +47,7 @@ public record LatestDrill(
         file(home).createDirectory().write(latest);
     }
 
-    /// Empty when none was held, or what is known of it cannot be read.
+    /// Reads the result; empty if no drill has run or the file is unreadable.
     public static Optional<LatestDrill> read(FileClusterState home) throws IOException {
         return file(home).readIfValid();
     }

@@ -1,4 +1,5 @@
-/// Restores for practice: into a cluster of their own, compared key by key, measured, and removed.
+/// Restore drills: restores a backup into a scratch cluster, compares every key and measures the
+/// recovery time.
 @NullMarked
 package dev.quorate.restore.drill;
 

@@ -20,16 +20,16 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/// Writes a member's data directory from a snapshot with etcd's own tool, of the version that will
-/// run it: write-ahead log and membership are etcd's business. It goes to a directory of its own
-/// first; a restore that failed half-way leaves nothing under a member's name.
+/// Creates a member's data directory with the restore tool of the etcd version that will run it, so
+/// that only etcd writes the WAL and the membership. The tool writes to a temporary directory, so a
+/// failure leaves no partial data directory.
 ///
-/// @param snapshot with etcd's trailer, which the tool checks
+/// @param snapshot a snapshot with etcd's checksum trailer, which the tool verifies
 public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot) implements RestoredData {
-    /// Far beyond what the largest database takes (research: 4 GB, 44 s).
+    /// Far more than the largest database needs (measured: 44s for 4 GB).
     private static final long TOOL_MINUTES_MAX = 60;
 
-    /// A killed process ends at once, unless a disk keeps it.
+    /// A killed process exits immediately unless it is blocked on disk I/O.
     private static final Duration END_DEADLINE = Duration.ofSeconds(30);
 
     @Override
@@ -43,8 +43,7 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot) implements Re
             var tool = tool(member, peers, incarnation, directory, output).start();
             if (!tool.waitFor(TOOL_MINUTES_MAX, TimeUnit.MINUTES)) {
                 tool.destroyForcibly();
-                throw failed(
-                        member, "it did not end within %d minutes".formatted(TOOL_MINUTES_MAX));
+                throw failed(member, "timed out after %d minutes".formatted(TOOL_MINUTES_MAX));
             }
             if (tool.exitValue() != 0) {
                 throw failed(member, lastLine(output));
@@ -55,12 +54,12 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot) implements Re
         }
     }
 
-    /// The tool of a run that was killed may be at work still and would go on writing.
+    /// Also stops the tool of a killed run, which may still be writing.
     @Override
     public void forget(String member, Path near) throws IOException, InterruptedException {
         var directory = directory(member, near);
         if (!new EtcdProcesses(directory).end(END_DEADLINE)) {
-            throw failed(member, "the tool of an earlier run does not end");
+            throw failed(member, "the process of an earlier run does not exit");
         }
         DurableFiles.deleteTree(directory);
         Files.deleteIfExists(output(member, near));
@@ -91,8 +90,8 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot) implements Re
         command.add("--initial-advertise-peer-urls=" + urlOf(member, peers));
         var tool = new ProcessBuilder(command);
         tool.environment().clear();
-        // Only etcdctl before 3.4 asks for it; what else the caller's environment says must not
-        // reach the tool, which takes every flag from ETCD_* and ETCDCTL_* too.
+        // Only etcdctl before 3.4 needs this. The environment is otherwise cleared because the tool
+        // also reads its flags from ETCD_* and ETCDCTL_*.
         tool.environment().putAll(Map.of("ETCDCTL_API", "3", "PATH", "/usr/bin:/bin"));
         return tool.redirectErrorStream(true).redirectOutput(output.toFile());
     }
@@ -109,10 +108,10 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot) implements Re
         return new OperatorException(
                 Failure.FAILED,
                 ErrorCode.RESTORE_TOOL_FAILED,
-                "%s could not write the data of %s: %s"
+                "%s failed to create the data directory of %s: %s"
                         .formatted(binaries.restoreTool().fileName(), member, reason),
-                "No member was started, and nothing lies under a member's name.",
-                "see to the cause, then run the same command again");
+                "No member was started, and no partial data directory was left behind.",
+                "fix the cause, then run the same command again");
     }
 
     private static String lastLine(Path output) throws IOException {

@@ -5,11 +5,11 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
-/// A backup goes back to the minor version that it was taken from, or to the next.
+/// Checks that a backup is restored into the same etcd minor version or the next one.
 public final class VersionCompatibility {
     private VersionCompatibility() {}
 
-    /// @throws OperatorException [Failure#REFUSED] when the version cannot take the backup
+    /// @throws OperatorException [Failure#REFUSED] if the target version cannot read the backup
     public static void check(EtcdVersion taken, EtcdVersion target) {
         if (target.takesDataOf(taken)) {
             return;
@@ -17,9 +17,9 @@ public final class VersionCompatibility {
         throw new OperatorException(
                 Failure.REFUSED,
                 ErrorCode.VERSION_SKEW,
-                "a backup of etcd %s cannot be restored into etcd %s".formatted(taken, target),
+                "cannot restore a backup of etcd %s into etcd %s".formatted(taken, target),
                 "Nothing was changed.",
-                "restore into %d.%d or %d.%d: --etcd-version %s, or that version in the file of -f"
+                "use etcd %d.%d or %d.%d: pass --etcd-version %s, or set the version in the spec"
                         .formatted(
                                 taken.major(),
                                 taken.minor(),

@@ -2,18 +2,24 @@ package dev.quorate.restore.keys;
 
 import java.util.Arrays;
 
-/// A key as it was at the wanted moment.
+/// A key as it was at the restored revision.
 ///
-/// @param version the number of puts since the key came into being
-/// @param lease that it hung on, or 0
+/// @param version the number of puts since the key was created
+/// @param lease the ID of the attached lease, or 0
 public record BackupKey(
         byte[] key, byte[] value, long createRevision, long modRevision, long version, long lease) {
-    /// With what Kubernetes marks values that its encryption at rest has sealed.
-    private static final byte[] SEALED = {'k', '8', 's', ':', 'e', 'n', 'c', ':'};
+    /// The prefix of values that Kubernetes has encrypted at rest.
+    private static final byte[] ENCRYPTED_PREFIX = {'k', '8', 's', ':', 'e', 'n', 'c', ':'};
 
-    /// Whether only an API server with the key of that time can read the value.
+    /// Returns whether reading the value requires the API server's encryption key.
     boolean sealedByKubernetes() {
-        return value.length > SEALED.length
-                && Arrays.equals(value, 0, SEALED.length, SEALED, 0, SEALED.length);
+        return value.length > ENCRYPTED_PREFIX.length
+                && Arrays.equals(
+                        value,
+                        0,
+                        ENCRYPTED_PREFIX.length,
+                        ENCRYPTED_PREFIX,
+                        0,
+                        ENCRYPTED_PREFIX.length);
     }
 }

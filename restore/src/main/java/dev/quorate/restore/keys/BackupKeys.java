@@ -5,17 +5,16 @@ import dev.quorate.backup.snapshot.rebuild.Rebuild;
 
 import java.io.IOException;
 
-/// The keys that were alive at a moment, as often as they are asked for.
+/// The keys that existed at a revision. They can be iterated repeatedly.
 ///
-/// @param moment the store as it was then
+/// @param moment the keyspace at that revision
 public record BackupKeys(Rebuild moment, KeyScope scope) {
-    /// What is done with each.
     @FunctionalInterface
     public interface Visitor {
         void visit(BackupKey key) throws IOException, InterruptedException;
     }
 
-    /// Gives them to the visitor by the revision of their last change. Memory is that of one.
+    /// Visits the keys in order of modification revision, holding one key in memory at a time.
     public void forEach(Visitor visitor) throws IOException, InterruptedException {
         moment.forEachLive(entry -> {
             var key = entry.key();

@@ -7,8 +7,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// Kept keys that a living cluster has with another value. There may be millions: a key is known by
-/// its place in the order of the kept ones, and takes 12 bytes.
+/// The backed-up keys that have a different value in the running cluster. There may be millions, so
+/// each is identified by its index in the iteration order and takes 12 bytes.
 public final class KeyConflicts {
     private static final int NAMED_MAX = 5;
 
@@ -17,8 +17,8 @@ public final class KeyConflicts {
     private long[] revisions = new long[16];
     private int size;
 
-    /// @param number above that of all before
-    /// @param revision of the key's last change in the cluster
+    /// @param number the index of the key, higher than all added before
+    /// @param revision the key's modification revision in the cluster
     void add(int number, byte[] key, long revision) {
         if (size == numbers.length) {
             numbers = Arrays.copyOf(numbers, 2 * size);
@@ -31,7 +31,7 @@ public final class KeyConflicts {
         }
     }
 
-    /// The revision of a key's last change in the cluster; empty when it is no conflict.
+    /// Returns the key's modification revision in the cluster; empty if the key is not a conflict.
     OptionalLong revision(int number) {
         int at = Arrays.binarySearch(numbers, 0, size, number);
         return at < 0 ? OptionalLong.empty() : OptionalLong.of(revisions[at]);
@@ -45,7 +45,7 @@ public final class KeyConflicts {
         return size == 0;
     }
 
-    /// Some of them, as text.
+    /// Returns the names of a few conflicting keys.
     public List<String> examples() {
         return named.stream().sorted().toList();
     }

@@ -2,16 +2,15 @@ package dev.quorate.restore.keys;
 
 import java.util.BitSet;
 
-/// How kept keys and a living cluster differ.
+/// The differences between backed-up keys and a running cluster.
 ///
-/// @param keys that were kept
-/// @param absent of these, in the cluster
-/// @param same in both
-/// @param different that have another value there
-/// @param leased that hung on leases
-/// @param sealed that only Kubernetes can read, with the encryption key of that time
-/// @param present which of them are in the cluster, by their places in the order of the kept ones:
-///   there may be millions
+/// @param keys the number of backed-up keys
+/// @param absent keys that are missing from the cluster
+/// @param same keys with the same value in both
+/// @param different keys with a different value in the cluster
+/// @param leased keys that were attached to a lease
+/// @param sealed keys whose value Kubernetes has encrypted
+/// @param present the keys that exist in the cluster, by index in the iteration order
 public record KeyDiff(
         long keys,
         long absent,
@@ -24,7 +23,7 @@ public record KeyDiff(
         present = (BitSet) present.clone();
     }
 
-    /// How many are written.
+    /// Returns the number of keys that the policy would write.
     public long writes(OnConflict policy) {
         return switch (policy) {
             case FAIL -> different.isEmpty() ? absent : 0;

@@ -12,13 +12,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Gatherers;
 
-/// Brings kept keys back into a living cluster, and touches nothing else there. What somebody
-/// changes meanwhile is never overwritten: each write is bound to the revision that the key was
-/// seen at.
+/// Restores backed-up keys into a running cluster without touching other keys. Concurrent changes
+/// are never overwritten: each write is conditional on the revision at which the key was seen.
 public final class KeyRestorer {
     private static final int CALLS_AT_ONCE = 16;
 
-    /// How many keys, and bytes of values, are held at once.
+    /// Limits the keys and value bytes held in memory.
     private static final int BATCH_KEYS = 256;
 
     private static final long BATCH_BYTES = 16 << 20;
@@ -26,7 +25,7 @@ public final class KeyRestorer {
     private final BackupKeys kept;
     private final Live live;
 
-    /// The cluster that they go back into, as [KeyValueClient] has it.
+    /// The operations of [KeyValueClient] that are used on the target cluster.
     interface Live {
         Optional<Held> find(byte[] key) throws EtcdException, InterruptedException;
 
@@ -57,14 +56,13 @@ public final class KeyRestorer {
                 });
     }
 
-    /// What became of it.
+    /// Counts keys by result.
     ///
-    /// @param written keys
-    /// @param same that needed nothing
-    /// @param skipped that are there with another value, which was to stay
-    /// @param changed that somebody else changed since the survey, and that stay as they are
+    /// @param same keys that already had the backed-up value
+    /// @param skipped conflicts that the policy left unchanged
+    /// @param changed keys left unchanged because another client changed them after the comparison
     public record Outcome(long written, long same, long skipped, long changed) {
-        /// Of a survey after which nothing is written.
+        /// Returns the outcome of a run that writes nothing.
         public static Outcome ofNothing(KeyDiff survey, OnConflict policy) {
             return new Outcome(
                     0, survey.same(), policy == OnConflict.SKIP ? survey.different().size() : 0, 0);
@@ -78,23 +76,23 @@ public final class KeyRestorer {
                     changed + other.changed);
         }
 
-        private static Outcome of(Fate fate) {
+        private static Outcome of(KeyResult result) {
             return new Outcome(
-                    fate == Fate.WRITTEN ? 1 : 0,
-                    fate == Fate.SAME ? 1 : 0,
-                    fate == Fate.SKIPPED ? 1 : 0,
-                    fate == Fate.CHANGED ? 1 : 0);
+                    result == KeyResult.WRITTEN ? 1 : 0,
+                    result == KeyResult.SAME ? 1 : 0,
+                    result == KeyResult.SKIPPED ? 1 : 0,
+                    result == KeyResult.CHANGED ? 1 : 0);
         }
     }
 
-    private enum Fate {
+    private enum KeyResult {
         WRITTEN,
         SAME,
         SKIPPED,
         CHANGED
     }
 
-    /// Looks what is there; changes nothing.
+    /// Compares the keys with the cluster without changing anything.
     public KeyDiff survey() throws IOException, InterruptedException, EtcdException {
         var counts = new Counts();
         inBatches(batch -> {
@@ -105,51 +103,51 @@ public final class KeyRestorer {
         return counts.survey();
     }
 
-    /// Writes.
+    /// Writes the keys.
     ///
-    /// @param survey made before, which a person has agreed to
+    /// @param survey the comparison that the user confirmed
     public Outcome write(KeyDiff survey, OnConflict policy)
             throws IOException, InterruptedException, EtcdException {
         if (policy == OnConflict.FAIL && !survey.different().isEmpty()) {
-            throw new IllegalArgumentException("there are conflicts, and the policy is to fail");
+            throw new IllegalArgumentException("cannot write conflicting keys with policy FAIL");
         }
         Outcome[] sum = {new Outcome(0, 0, 0, 0)};
         inBatches(batch -> {
-            for (var fate : inParallel(batch, key -> write(key, survey, policy))) {
-                sum[0] = sum[0].plus(Outcome.of(fate));
+            for (var result : inParallel(batch, key -> write(key, survey, policy))) {
+                sum[0] = sum[0].plus(Outcome.of(result));
             }
         });
         return sum[0];
     }
 
-    private Fate write(Numbered numbered, KeyDiff survey, OnConflict policy)
+    private KeyResult write(Numbered numbered, KeyDiff survey, OnConflict policy)
             throws EtcdException, InterruptedException {
         var key = numbered.key();
-        var there = live.find(key.key());
-        if (there.isPresent() && Arrays.equals(there.get().value(), key.value())) {
-            return Fate.SAME;
+        var current = live.find(key.key());
+        if (current.isPresent() && Arrays.equals(current.get().value(), key.value())) {
+            return KeyResult.SAME;
         }
         var seen = survey.different().revision(numbered.number());
-        if (there.isPresent() && seen.isPresent() && policy == OnConflict.SKIP) {
-            return Fate.SKIPPED;
+        if (current.isPresent() && seen.isPresent() && policy == OnConflict.SKIP) {
+            return KeyResult.SKIPPED;
         }
         long expected = seen.orElse(0L);
         boolean changed =
-                there.isPresent()
-                        ? there.get().modRevision() != expected
+                current.isPresent()
+                        ? current.get().modRevision() != expected
                         : survey.present().get(numbered.number());
         if (changed) {
-            return Fate.CHANGED;
+            return KeyResult.CHANGED;
         }
         return live.putUnlessChanged(key.key(), key.value(), expected)
-                ? Fate.WRITTEN
-                : Fate.CHANGED;
+                ? KeyResult.WRITTEN
+                : KeyResult.CHANGED;
     }
 
-    /// @param number its place in the order of the kept ones, which is the same each time
+    /// @param number the index in the iteration order, which is stable
     private record Numbered(int number, BackupKey key) {}
 
-    private record Pair(Numbered kept, Optional<Held> there) {}
+    private record Pair(Numbered kept, Optional<Held> current) {}
 
     private Pair find(Numbered kept) throws EtcdException, InterruptedException {
         return new Pair(kept, live.find(kept.key().key()));
@@ -169,13 +167,13 @@ public final class KeyRestorer {
             keys++;
             leased += kept.lease() == 0 ? 0 : 1;
             sealed += kept.sealedByKubernetes() ? 1 : 0;
-            present.set(pair.kept().number(), pair.there().isPresent());
-            if (pair.there().isEmpty()) {
+            present.set(pair.kept().number(), pair.current().isPresent());
+            if (pair.current().isEmpty()) {
                 absent++;
-            } else if (Arrays.equals(pair.there().get().value(), kept.value())) {
+            } else if (Arrays.equals(pair.current().get().value(), kept.value())) {
                 same++;
             } else {
-                different.add(pair.kept().number(), kept.key(), pair.there().get().modRevision());
+                different.add(pair.kept().number(), kept.key(), pair.current().get().modRevision());
             }
         }
 
@@ -204,8 +202,8 @@ public final class KeyRestorer {
                 }
             });
             run(work, batch);
-        } catch (Carried carried) {
-            throw carried.failure;
+        } catch (UncheckedEtcdException unchecked) {
+            throw unchecked.failure;
         }
     }
 
@@ -213,7 +211,7 @@ public final class KeyRestorer {
         try {
             work.on(batch);
         } catch (EtcdException failed) {
-            throw new Carried(failed);
+            throw new UncheckedEtcdException(failed);
         }
     }
 
@@ -233,15 +231,15 @@ public final class KeyRestorer {
                                         try {
                                             return call.on(key);
                                         } catch (EtcdException failed) {
-                                            throw new Carried(failed);
+                                            throw new UncheckedEtcdException(failed);
                                         } catch (InterruptedException interrupted) {
                                             Thread.currentThread().interrupt();
                                             throw new IllegalStateException(interrupted);
                                         }
                                     }))
                     .toList();
-        } catch (Carried carried) {
-            throw carried.failure;
+        } catch (UncheckedEtcdException unchecked) {
+            throw unchecked.failure;
         } catch (IllegalStateException stopped) {
             if (stopped.getCause() instanceof InterruptedException interrupted) {
                 throw interrupted;
@@ -250,11 +248,11 @@ public final class KeyRestorer {
         }
     }
 
-    /// Through code that knows nothing of etcd.
-    private static final class Carried extends RuntimeException {
+    /// Carries an [EtcdException] through code that cannot throw it.
+    private static final class UncheckedEtcdException extends RuntimeException {
         private final transient EtcdException failure;
 
-        Carried(EtcdException failure) {
+        UncheckedEtcdException(EtcdException failure) {
             super(failure);
             this.failure = failure;
         }

@@ -1,11 +1,11 @@
 package dev.quorate.restore.keys;
 
-/// What becomes of a key that is there with another value.
+/// The policy for a key that has a different value in the cluster.
 public enum OnConflict {
-    /// Nothing at all is written.
+    /// Write no keys at all.
     FAIL,
-    /// It stays as it is, and the others are written.
+    /// Leave the key unchanged and write the others.
     SKIP,
-    /// It gets the value that it had.
+    /// Replace the value with the backed-up value.
     OVERWRITE
 }

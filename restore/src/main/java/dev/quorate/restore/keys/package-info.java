@@ -1,4 +1,4 @@
-/// Single keys of a kept moment: read, or brought back into a living cluster.
+/// Reads individual keys from a backup and restores them into a running cluster.
 @NullMarked
 package dev.quorate.restore.keys;
 

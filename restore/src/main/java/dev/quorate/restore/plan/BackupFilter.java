@@ -3,6 +3,7 @@ package dev.quorate.restore.plan;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.SignatureStatus;
 
@@ -10,18 +11,19 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/// Which backups may be taken at all, and why others may not.
+/// Rejects backups that must not be restored, with an error that says why.
 record BackupFilter(RestorableCatalog holdings) {
-    /// @throws OperatorException when no backup can be used
+    /// @throws OperatorException if no backup is usable
     void requireAny() {
         if (holdings.backups().backups().isEmpty()) {
             throw new OperatorException(
                     Failure.TARGET_UNREACHABLE,
                     ErrorCode.NO_BACKUP,
-                    "the store holds no backup of cluster %s"
+                    "no backups of cluster %s found in the backup store"
                             .formatted(holdings.backups().cluster()),
                     "Nothing was changed.",
-                    "look at another place: --store file:///DIR or s3://BUCKET/PREFIX");
+                    "specify another backup store with --store file:///DIR or --store"
+                            + " s3://BUCKET/PREFIX");
         }
         if (newest(holdings::usable).isEmpty()) {
             throw newest(backup -> backup.level().verified() && !holdings.signedByTrusted(backup))
@@ -36,13 +38,8 @@ record BackupFilter(RestorableCatalog holdings) {
             throw new OperatorException(
                     Failure.MISMATCH,
                     ErrorCode.BACKUP_DAMAGED,
-                    "backup %s is damaged: %s"
-                            .formatted(
-                                    backup.id(),
-                                    backup.problem()
-                                            .orElse(
-                                                    "what the store gives back is not what was"
-                                                            + " stored")),
+                    "backup %s is corrupt: %s"
+                            .formatted(backup.id(), backup.problem().orElse("checksum mismatch")),
                     "Nothing was changed.",
                     another());
         }
@@ -60,7 +57,7 @@ record BackupFilter(RestorableCatalog holdings) {
 
     private String another() {
         return newest(holdings::usable)
-                .map(good -> "take the newest good one: --to-snapshot " + good.id())
+                .map(good -> "restore the newest usable backup with --to-snapshot " + good.id())
                 .orElse("quorate backup list -c " + holdings.backups().cluster());
     }
 
@@ -70,20 +67,20 @@ record BackupFilter(RestorableCatalog holdings) {
                     new OperatorException(
                             Failure.WRONG_KEY,
                             ErrorCode.SIGNER_NOT_KNOWN,
-                            "backup %s is signed with the key %s, which this manager does not know"
+                            "backup %s is signed by the untrusted key %s"
                                     .formatted(backup.id(), signer.fingerprint()),
                             "Nothing was changed.",
-                            // Where somebody's key is trusted, this is the key of a stranger.
+                            // Another key is already trusted, so do not suggest trusting this one.
                             holdings.trusted().isPresent()
                                     ? another()
-                                    : "compare it with the fingerprint that the cluster's owner"
-                                            + " has, then add --trust "
+                                    : "check the fingerprint with the cluster's owner, then add"
+                                            + " --trust "
                                             + signer.fingerprint());
             case SignatureStatus.Unsigned _ ->
                     new OperatorException(
                             Failure.MISMATCH,
                             ErrorCode.NOT_SIGNED,
-                            "backup %s is not signed: anybody could have put it there"
+                            "backup %s is not signed, so its origin cannot be verified"
                                     .formatted(backup.id()),
                             "Nothing was changed.",
                             another());
@@ -91,7 +88,7 @@ record BackupFilter(RestorableCatalog holdings) {
                     new OperatorException(
                             Failure.MISMATCH,
                             ErrorCode.SIGNATURE_WRONG,
-                            "backup %s has a wrong signature: %s".formatted(backup.id(), reason),
+                            "backup %s has an invalid signature: %s".formatted(backup.id(), reason),
                             "Nothing was changed.",
                             another());
         };
@@ -101,11 +98,12 @@ record BackupFilter(RestorableCatalog holdings) {
         return new OperatorException(
                 Failure.TARGET_UNREACHABLE,
                 ErrorCode.NO_USABLE_BACKUP,
-                "none of the %d backups of cluster %s can be restored unasked: they are damaged or suspect"
+                "cluster %2$s has no usable backup: found %1$s, all corrupt or suspect"
                         .formatted(
-                                holdings.backups().backups().size(), holdings.backups().cluster()),
+                                Text.count(holdings.backups().backups().size(), "backup"),
+                                holdings.backups().cluster()),
                 "Nothing was changed.",
-                "see what is wrong with each: quorate backup verify --all -c %s; one that is only suspect can be taken by its id: --to-snapshot ID"
+                "quorate backup verify --all -c %s\nto restore a suspect backup anyway, use --to-snapshot ID"
                         .formatted(holdings.backups().cluster()));
     }
 }

@@ -1,12 +1,13 @@
 package dev.quorate.restore.plan;
 
+import dev.quorate.Text;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.RecoveryWindow.Range;
 
 import java.util.ArrayList;
 import java.util.List;
 
-/// What a person should know of a way before it is gone.
+/// Lists the warnings about a restore chain that the operator should read before restoring.
 final class ChainWarnings {
     private ChainWarnings() {}
 
@@ -15,51 +16,60 @@ final class ChainWarnings {
         var base = route.base();
         if (base.level().compareTo(VerificationLevel.STRUCTURE) < 0) {
             caveats.add(
-                    "The snapshot is only proven %s: structure and counts are checked when it is fetched."
+                    "The backup is verified only at level %s. Its structure is checked after the download."
                             .formatted(base.level().text()));
         }
         base.manifest().suspicions().forEach(caveats::add);
         if (route.truncates()) {
             caveats.add(
-                    "No snapshot before it leads to revision %,d: it is cut out of a later one, of revision %,d."
+                    "No earlier backup reaches revision %d, so a later backup (revision %d) is truncated to it."
                             .formatted(route.revision(), base.manifest().revision()));
         }
         auth(route, caveats);
-        setBack(holdings, route, caveats);
-        leftElsewhere(holdings, route, caveats);
+        rolledBack(holdings, route, caveats);
+        incompleteCopy(holdings, route, caveats);
         if (holdings.waiting() > 0) {
             caveats.add(
-                    "%d segments of the archive are on this machine and not in the store yet, so their changes do not come back: quorate daemon run stores them."
-                            .formatted(holdings.waiting()));
+                    "%s not been uploaded from this machine and will not be restored. Upload with: quorate daemon run"
+                            .formatted(
+                                    Text.count(
+                                            holdings.waiting(),
+                                            "archive segment has",
+                                            "archive segments have")));
         }
         var alarming = holdings.log().alarming();
         if (!alarming.isEmpty()) {
             caveats.add(
-                    "%d objects of the archive cannot be used: quorate backup window -c %s names them."
-                            .formatted(alarming.size(), holdings.backups().cluster()));
+                    "%s unusable. For details, run: quorate backup window -c %s"
+                            .formatted(
+                                    Text.count(
+                                            alarming.size(),
+                                            "archive object is",
+                                            "archive objects are"),
+                                    holdings.backups().cluster()));
         }
         return caveats;
     }
 
-    private static void setBack(
+    private static void rolledBack(
             RestorableCatalog holdings, RestoreChain route, List<String> caveats) {
         holdings.missingBackup()
                 .ifPresent(id ->
                         caveats.add(
-                                "This manager took backup %s, and the store does not have it: the store was set back, or it was deleted."
+                                "Backup %s is missing from the backup store: it was deleted, or the store was rolled back."
                                         .formatted(id)));
         holdings.missingChanges()
                 .filter(mark -> mark.lineage().equals(route.lineage()))
                 .ifPresent(mark ->
                         caveats.add(
-                                "The archive had come to revision %,d, and the store has it up to %,d: the store was set back, or segments were deleted."
+                                "The archive reached revision %d, but the backup store ends at %d: segments were deleted, or the store was rolled back."
                                         .formatted(
                                                 mark.revision(),
                                                 holdings.log().reached(mark.lineage()))));
     }
 
-    /// A store that is a copy of the one before need not have all of it.
-    private static void leftElsewhere(
+    /// Warns if the backup store is an incomplete copy of the previous one.
+    private static void incompleteCopy(
             RestorableCatalog holdings, RestoreChain route, List<String> caveats) {
         long here =
                 holdings.window().ranges().stream()
@@ -74,30 +84,35 @@ final class ChainWarnings {
                                 && other.archived().revision() > here)
                 .ifPresent(other ->
                         caveats.add(
-                                "The archive had come to revision %,d in %s; this store leads to %,d at most."
+                                "The archive reached revision %d in %s; this backup store ends at revision %d."
                                         .formatted(
                                                 other.archived().revision(), other.store(), here)));
     }
 
-    /// A watch does not carry users and roles: they are those of the snapshot.
+    /// Warns about users and roles, which come from the snapshot because a watch does not report
+    /// them.
     private static void auth(RestoreChain route, List<String> caveats) {
         var auth = route.base().manifest().auth();
         if (auth.enabled()) {
             caveats.add(
-                    "Authentication is on: users and passwords come back as the snapshot has"
-                            + " them.");
+                    "Authentication is enabled. Users and passwords are restored from the"
+                            + " snapshot.");
         }
         var last = route.segments().isEmpty() ? null : route.segments().getLast().segment().auth();
         if (last != null && last.revision() < 0) {
             caveats.add(
-                    "Whether users, roles or authentication itself were changed after the snapshot"
-                            + " is not known: they come back as it has them.");
+                    "Users, roles and the authentication setting are restored from the snapshot. It"
+                            + " is unknown whether they changed later.");
         } else if (last != null && last.revision() != auth.revision()) {
             caveats.add(
-                    "Users or roles were changed after the snapshot, at least until %s: those changes do not come back."
-                            .formatted(route.segments().getLast().segment().notAfter()));
+                    "Users or roles changed between the snapshot and %s. Those changes are not restored."
+                            .formatted(
+                                    Text.exactTime(
+                                            route.segments().getLast().segment().notAfter())));
         } else if (route.truncates() && auth.enabled()) {
-            caveats.add("They may have been changed since that revision.");
+            caveats.add(
+                    "Users and roles may have changed between the restored revision and the"
+                            + " snapshot.");
         }
     }
 }

@@ -9,13 +9,13 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/// What lies behind a revision and does not come back with it.
+/// Estimates which changes after the restored revision are lost.
 record DataLossEstimate(RestorableCatalog holdings, LogSearch log, Optional<LiveRevision> live) {
     Lost after(RestoreChain route) throws IOException {
         var lineage = route.lineage();
         var following = holdings.following(lineage, route.revision());
         long archived = following.isEmpty() ? route.revision() : following.getLast().last();
-        // One that nobody would take tells all the same how far the cluster had come.
+        // Even an unusable backup shows how far the cluster had advanced.
         long kept =
                 holdings.backups().backups().stream()
                         .filter(backup ->
@@ -24,13 +24,13 @@ record DataLossEstimate(RestorableCatalog holdings, LogSearch log, Optional<Live
                         .mapToLong(backup -> backup.manifest().revision())
                         .max()
                         .orElse(0);
-        // Only the lineage that was written last is the one that the cluster is in now.
+        // The running cluster says something only about the most recent lineage.
         var asked = live.filter(_ -> holdings.isCurrent(lineage));
         long last =
                 Math.max(
                         Math.max(archived, kept),
                         Math.max(route.revision(), asked.map(LiveRevision::revision).orElse(0L)));
-        // Without a quorum, members that are silent may have had more.
+        // Without quorum, unreachable members may have higher revisions.
         var known = asked.filter(LiveRevision::certain).isPresent();
         return new Lost(
                 last,
@@ -39,7 +39,7 @@ record DataLossEstimate(RestorableCatalog holdings, LogSearch log, Optional<Live
                 later(route));
     }
 
-    /// Lineages that went on when this one had ended.
+    /// Returns the lineages that were written after the restored one.
     private List<LineageId> later(RestoreChain route) {
         return holdings.written().stream()
                 .takeWhile(written ->

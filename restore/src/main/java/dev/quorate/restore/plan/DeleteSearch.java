@@ -21,27 +21,26 @@ import java.util.Optional;
 import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 
-/// Finds the last deletion of a key that is kept, from the newest stretch of the history to the
-/// oldest: in the log, and where that has a hole, in what snapshots still have. It never goes past
-/// a stretch in which there may be a later one: whoever asks would get back an older state than the
-/// one that was deleted.
+/// Finds the last deletion of a key, searching from newest to oldest: in the archive and, where it
+/// has a gap, in the history that snapshots contain. The search stops at a range that could hide a
+/// later deletion, because continuing would restore an older value than the one deleted.
 record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySearch bases) {
     sealed interface Answer {}
 
-    /// @param moment when it was made; empty where only a snapshot tells of it
+    /// @param moment the time of the deletion; empty if it was found only in a snapshot
     record Deletion(LineageId lineage, long revision, Optional<RevisionTime> moment)
             implements Answer {}
 
-    /// Nobody can say which deletion was the last.
+    /// The last deletion cannot be determined.
     ///
-    /// @param why in half a sentence that speaks of the key as "it"
-    /// @param before the nearest point before those that may have been it
-    /// @param after the nearest one after them
+    /// @param why the reason, as a clause that calls the key "it"
+    /// @param before the nearest restorable point before the uncertain range
+    /// @param after the nearest restorable point after the uncertain range
     record Untold(String why, Optional<NearestPoint> before, Optional<NearestPoint> after)
             implements Answer {}
 
-    /// @param before only deletions up to then count
-    /// @return empty when there certainly was none
+    /// @param before ignores deletions after this time
+    /// @return empty if the key was certainly not deleted
     Optional<Answer> find(byte[] key, Optional<Instant> before)
             throws IOException, InterruptedException {
         var timeline =
@@ -57,10 +56,10 @@ record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySe
                     timeline.chapters().stream()
                             .filter(of -> of.lineage().equals(lineage))
                             .findFirst();
-            // One in which nothing was written since it began has no chapter either.
+            // A lineage without any writes also has no timeline entry.
             if (chapter.isEmpty()) {
                 if (holdings.usable(lineage).isEmpty()) {
-                    return Optional.of(closed(lineage));
+                    return Optional.of(unusableLineage(lineage));
                 }
                 continue;
             }
@@ -72,9 +71,9 @@ record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySe
         return Optional.empty();
     }
 
-    private Untold closed(LineageId lineage) {
+    private Untold unusableLineage(LineageId lineage) {
         return new Untold(
-                "it may have been in lineage %s, of which all backups are damaged or suspect"
+                "it may have been deleted in lineage %s, whose backups are all corrupt or suspect"
                         .formatted(lineage),
                 holdings.newestRange()
                         .map(range ->
@@ -83,8 +82,8 @@ record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySe
                 Optional.empty());
     }
 
-    /// Each lineage began when the one before was written no more. What it lacks from its beginning
-    /// hides nothing that was made earlier.
+    /// Returns the lineages that had started by the given time. Each started after the last write
+    /// to its predecessor, so a gap at its start cannot hide an earlier deletion.
     private List<LineageId> begunBy(Instant time) {
         var lineages = holdings.written();
         int newest = 0;
@@ -94,7 +93,7 @@ record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySe
         return lineages.stream().skip(newest).map(Written::lineage).toList();
     }
 
-    /// Back through one lineage.
+    /// Searches one lineage backward.
     private final class Walk {
         private final Timeline.Chapter chapter;
         private final LineageId lineage;
@@ -102,7 +101,7 @@ record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySe
         private final Instant until;
         private final List<Manifest> snapshots;
 
-        /// Several stretches may be told by one snapshot, which can be large.
+        /// Cached, because one large snapshot may cover several ranges.
         private final Map<BackupId, List<Life>> read = new HashMap<>();
 
         Walk(Timeline.Chapter chapter, byte[] key, Instant until) {
@@ -123,7 +122,7 @@ record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySe
                             case RevisionRange.Logged logged -> inLog(logged);
                             case RevisionRange.Stored stored ->
                                     inHistory(stored, lives(stored.snapshot()));
-                            case RevisionRange.Missing missing -> behind(missing);
+                            case RevisionRange.Missing missing -> inGap(missing);
                         };
                 if (answer.isPresent()) {
                     return answer;
@@ -181,7 +180,7 @@ record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySe
             return Optional.empty();
         }
 
-        /// A later change may have been archived before the next snapshot was taken.
+        /// Narrows the time using later changes that were archived before the next snapshot.
         private RevisionTime made(long revision, RevisionRange stretch) {
             var made = chapter.made(revision, stretch);
             var notAfter =
@@ -194,15 +193,15 @@ record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySe
 
         private Untold untimed(RevisionTime deleted) {
             return new Untold(
-                    "it was deleted at revision %,d, made %s"
+                    "it was deleted at revision %d, %s"
                             .formatted(deleted.revision(), TimeExplanation.between(deleted)),
                     below(deleted.revision()),
                     from(deleted.revision()));
         }
 
-        /// Nothing has the changes themselves. The next snapshot still tells of a key that was
-        /// there all along, and of one that was deleted where etcd compacted.
-        private Optional<Answer> behind(RevisionRange.Missing gap)
+        /// Searches a gap. The next snapshot still shows whether the key existed throughout, or was
+        /// deleted at the compaction revision.
+        private Optional<Answer> inGap(RevisionRange.Missing gap)
                 throws IOException, InterruptedException {
             var next =
                     snapshots.stream()
@@ -219,7 +218,7 @@ record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySe
             }
             return Optional.of(
                     new Untold(
-                            "it may have been in revisions %,d to %,d, which are missing: %s"
+                            "it may have been deleted in the missing revisions %d to %d: %s"
                                     .formatted(
                                             gap.first(),
                                             gap.last(),

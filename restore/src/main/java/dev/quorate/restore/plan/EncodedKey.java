@@ -3,8 +3,8 @@ package dev.quorate.restore.plan;
 import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
 
-/// A key as it begins an encoded `mvccpb.KeyValue`: etcd writes fields in the order of their
-/// numbers, and the key is the first (`api/mvccpb/kv.proto`).
+/// Matches a key against the start of an encoded `mvccpb.KeyValue`. etcd writes fields in numeric
+/// order, and the key is the first field (`api/mvccpb/kv.proto`).
 final class EncodedKey {
     private static final int FIELD_KEY = 0x0a;
 

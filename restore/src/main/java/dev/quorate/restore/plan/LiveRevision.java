@@ -2,9 +2,9 @@ package dev.quorate.restore.plan;
 
 import java.time.Instant;
 
-/// What the cluster itself said.
+/// The revision reported by the running cluster.
 ///
-/// @param revision the highest that any member reported
-/// @param certain whether it was read through the quorum, so that there was none above it
-/// @param at when
+/// @param revision the highest revision that any member reported
+/// @param certain whether the read was linearizable, so that no higher revision existed
+/// @param at the time of the read
 public record LiveRevision(long revision, boolean certain, Instant at) {}

@@ -11,34 +11,33 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.Optional;
 
-/// Answers what only the inside of a segment tells.
-///
-/// @param reading how the log is read
+/// Answers queries that require reading the contents of archive segments.
 public record LogSearch(Reading reading) {
-    /// Opens the log of a lineage behind a revision; see [dev.quorate.backup.log.ChangeLog].
+    /// Opens the archive of a lineage after a revision; see [dev.quorate.backup.log.ChangeLog].
     @FunctionalInterface
     public interface Reading {
         /// The caller closes the cursor.
         LogCursor after(LineageId lineage, long revision) throws IOException;
     }
 
-    /// Where a time falls among the revisions of a segment.
+    /// The position of a time among the revisions of a segment.
     ///
-    /// @param last the last one that was certainly made by then; empty when the first was not
-    /// @param next the first that may have been made later; empty when all were made by then
-    /// @param possible how many from `next` on may have been made by that time all the same
+    /// @param last the last revision certainly committed by that time, if any
+    /// @param next the first revision that may have been committed later, if any
+    /// @param possible the number of revisions from `next` on that may also have been committed by
+    ///   then
     record Cut(Optional<RevisionTime> last, Optional<RevisionTime> next, long possible) {}
 
-    /// When a revision was made; empty where the log does not have it, or nobody here can open it.
+    /// Returns the time of a revision; empty if it is not archived or cannot be decrypted.
     Optional<RevisionTime> moment(LineageId lineage, long revision) throws IOException {
         try (var cursor = reading.after(lineage, revision - 1)) {
             return cursor.nextRevision() ? Optional.of(moment(cursor)) : Optional.empty();
-        } catch (OperatorException closed) {
-            return ifClosed(closed);
+        } catch (OperatorException failed) {
+            return emptyIfEncrypted(failed);
         }
     }
 
-    private static <T> Optional<T> ifClosed(OperatorException refusal) {
+    private static <T> Optional<T> emptyIfEncrypted(OperatorException refusal) {
         if (refusal.failure() == Failure.WRONG_KEY) {
             return Optional.empty();
         }
@@ -47,21 +46,22 @@ public record LogSearch(Reading reading) {
 
     private static RevisionTime moment(LogCursor cursor) throws IOException {
         while (cursor.nextEvent()) {
-            // The times stand behind the changes.
+            // The timestamps follow the events.
         }
         return new RevisionTime(cursor.revision(), cursor.notBefore(), cursor.notAfter());
     }
 
-    /// @param there a revision that the cluster was at by that time, whenever it was received
-    Cut cut(Entry segment, Instant time, long there) throws IOException {
+    /// @param reached a revision that the cluster had reached by that time, even if it was archived
+    ///   later
+    Cut cut(Entry segment, Instant time, long reached) throws IOException {
         try (var cursor = reading.after(segment.lineage(), segment.first() - 1)) {
             var last = Optional.<RevisionTime>empty();
             var next = Optional.<RevisionTime>empty();
             long possible = 0;
             while (cursor.revision() < segment.last() && cursor.nextRevision()) {
                 var at = moment(cursor);
-                // What was certainly made later was not there: a clock ran behind.
-                var by = at.revision() <= there ? at.notBefore() : at.notAfter();
+                // A revision certainly committed later is excluded anyway: a clock was behind.
+                var by = at.revision() <= reached ? at.notBefore() : at.notAfter();
                 if (next.isEmpty() && !by.isAfter(time)) {
                     last = Optional.of(at);
                     continue;
@@ -79,7 +79,7 @@ public record LogSearch(Reading reading) {
         }
     }
 
-    /// The last deletion of a key in a segment that may have been made by a time.
+    /// Returns the last deletion of a key in a segment that may have happened by the given time.
     Optional<RevisionTime> lastDeletion(Entry segment, EncodedKey key, Instant time)
             throws IOException {
         var found = Optional.<RevisionTime>empty();
@@ -105,11 +105,11 @@ public record LogSearch(Reading reading) {
         return found;
     }
 
-    /// The number of changes after a revision, up to the end of the segment that has them; empty
-    /// when nobody here can open it, or it is damaged.
+    /// Counts the events in a segment after a revision; empty if the segment is corrupt or cannot
+    /// be decrypted.
     Optional<Long> events(Entry segment, long after) throws IOException {
         if (after < segment.first()) {
-            // All of them: the footer tells.
+            // The footer has the count for the whole segment.
             return Optional.of(segment.segment().events());
         }
         try (var cursor = reading.after(segment.lineage(), after)) {
@@ -120,8 +120,8 @@ public record LogSearch(Reading reading) {
                 }
             }
             return cursor.revision() < segment.last() ? Optional.empty() : Optional.of(events);
-        } catch (OperatorException closed) {
-            return ifClosed(closed);
+        } catch (OperatorException failed) {
+            return emptyIfEncrypted(failed);
         }
     }
 
@@ -129,15 +129,15 @@ public record LogSearch(Reading reading) {
         return new OperatorException(
                 Failure.MISMATCH,
                 ErrorCode.SEGMENT_DAMAGED,
-                "the archive cannot be read at revision %d: %s"
+                "cannot read the archive at revision %d: %s"
                         .formatted(
                                 cursor.revision() + 1,
                                 cursor.unusable().stream()
                                         .map(object -> object.key() + " " + object.reason())
                                         .findFirst()
-                                        .orElse(segment.key() + " is gone")),
+                                        .orElse(segment.key() + " is missing")),
                 "Nothing was changed.",
-                "name a revision instead: --to-revision %s@%d is before it"
+                "restore the last revision before that segment with --to-revision %s@%d"
                         .formatted(segment.lineage(), segment.first() - 1));
     }
 }

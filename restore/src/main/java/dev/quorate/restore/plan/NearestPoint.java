@@ -6,13 +6,13 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
-/// A revision that can be brought back, beside one that cannot.
+/// A restorable revision next to one that cannot be restored.
 ///
-/// @param at when it had been received, as far as that is known
+/// @param at the time when the revision was archived, if known
 public record NearestPoint(LineageId lineage, long revision, Optional<Instant> at) {
-    /// As a person types it.
+    /// Formats the point as a command-line option.
     ///
-    /// @param several whether another lineage may have a revision of that number
+    /// @param several whether another lineage may have the same revision number
     String typed(boolean several) {
         return "--to-revision %s%d%s"
                 .formatted(

@@ -3,21 +3,21 @@ package dev.quorate.restore.plan;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 
 import java.util.ArrayList;
 import java.util.Optional;
 
-/// Whether a target can be brought back.
+/// The result of resolving a target: a restore point, or the reason why there is none.
 public sealed interface Resolution {
     record Chosen(RestorePoint choice) implements Resolution {}
 
-    /// @param failure [Failure#MISMATCH] where what is needed was taken away, or something else
-    ///   lies in its place
-    /// @param code stable, in capitals
-    /// @param problem why not, in a sentence
-    /// @param holdings in which it was looked for
-    /// @param before the nearest point below or before that can be brought back
-    /// @param after the nearest one above or after
+    /// The target cannot be restored.
+    ///
+    /// @param failure [Failure#MISMATCH] if required objects were removed or replaced
+    /// @param holdings the catalog that was searched
+    /// @param before the nearest earlier restorable point
+    /// @param after the nearest later restorable point
     record Unreachable(
             Failure failure,
             ErrorCode code,
@@ -33,12 +33,17 @@ public sealed interface Resolution {
                     code,
                     waiting == 0
                             ? problem
-                            : "%s; %d segments of the archive are on this machine and not in the store yet"
-                                    .formatted(problem, waiting),
+                            : "%s; %s not been uploaded from this machine yet"
+                                    .formatted(
+                                            problem,
+                                            Text.count(
+                                                    waiting,
+                                                    "archive segment has",
+                                                    "archive segments have")),
                     "Nothing was changed.",
                     waiting == 0
                             ? remedy()
-                            : "let the store have them, quorate daemon run, and ask again; or "
+                            : "quorate daemon run  # uploads the pending segments; then retry\n"
                                     + remedy());
         }
 
@@ -48,14 +53,14 @@ public sealed interface Resolution {
             before.ifPresent(point -> nearest.add(point.typed(several)));
             after.ifPresent(point -> nearest.add(point.typed(several)));
             return nearest.isEmpty()
-                    ? "see what is kept: quorate backup window -c " + holdings.backups().cluster()
-                    : "take the nearest point that is kept: " + String.join(" or ", nearest);
+                    ? "quorate backup window -c " + holdings.backups().cluster()
+                    : "restore the nearest available point with " + String.join(" or ", nearest);
         }
     }
 
-    /// The choice.
+    /// Returns the restore point.
     ///
-    /// @throws OperatorException [Failure#TARGET_UNREACHABLE] or [Failure#MISMATCH] when there is
+    /// @throws OperatorException [Failure#TARGET_UNREACHABLE] or [Failure#MISMATCH] if there is
     ///   none
     default RestorePoint orThrow() {
         return switch (this) {

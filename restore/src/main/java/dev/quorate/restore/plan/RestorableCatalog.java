@@ -23,34 +23,34 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/// What a store keeps of one cluster, and whose word is believed about it.
+/// The backups and archive segments of one cluster, with the key that must have signed them.
 ///
-/// @param log empty where no key is believed
-/// @param trusted whose signatures count; empty when nobody vouches for any
-/// @param highest how far this manager knows that the store had come
-/// @param waiting segments of the archive that this manager has and the store has not
+/// @param log empty if no key is trusted
+/// @param trusted the trusted signing key, if any
+/// @param highest the newest backup and revision that this manager has uploaded
+/// @param waiting the number of local segments that are not uploaded yet
 public record RestorableCatalog(
         Catalog backups,
         LogCatalog log,
         Optional<VerifyingKey> trusted,
         HighWatermark highest,
         int waiting) {
-    /// Those of a store of which nothing is known but what it says itself.
+    /// Creates a catalog without any local knowledge of the backup store.
     public RestorableCatalog(Catalog backups, LogCatalog log, Optional<VerifyingKey> trusted) {
         this(backups, log, trusted, HighWatermark.NONE, 0);
     }
 
-    /// The same with another log.
+    /// Returns a copy with another archive catalog.
     public RestorableCatalog over(LogCatalog other) {
         return new RestorableCatalog(backups, other, trusted, highest, waiting);
     }
 
-    /// The same without one of the backups.
+    /// Returns a copy without the given backup.
     public RestorableCatalog without(Backup backup) {
         return new RestorableCatalog(backups.without(backup), log, trusted, highest, waiting);
     }
 
-    /// By whom a backup must be signed, and what it must be, to be chosen unasked.
+    /// Returns whether a backup may be selected automatically.
     public boolean usable(Backup backup) {
         return trusted.isPresent() && backup.choosable(trusted.get());
     }
@@ -64,7 +64,7 @@ public record RestorableCatalog(
         return backups.backups().stream().filter(this::usable).toList();
     }
 
-    /// The usable backups of one lineage, by revision.
+    /// Returns the usable backups of a lineage, ordered by revision.
     public List<Backup> usable(LineageId lineage) {
         return usable().stream()
                 .filter(backup -> backup.lineage().equals(lineage))
@@ -72,7 +72,7 @@ public record RestorableCatalog(
                 .toList();
     }
 
-    /// The segments of one lineage, by revision.
+    /// Returns the segments of a lineage, ordered by revision.
     public List<Entry> segments(LineageId lineage) {
         return log.segments().stream().filter(entry -> entry.lineage().equals(lineage)).toList();
     }
@@ -82,17 +82,17 @@ public record RestorableCatalog(
                 .orElse(new RecoveryWindow(List.of(), List.of()));
     }
 
-    /// The lineages of which anything can be brought back, the one that was written last first.
+    /// Returns the restorable lineages, most recent first.
     public List<LineageId> lineages() {
         return window().newest().stream().map(Range::lineage).toList();
     }
 
-    /// @param last its highest revision
-    /// @param until when that was known to be there
+    /// @param last the highest revision of the lineage
+    /// @param until the time by which that revision existed
     record Written(LineageId lineage, long last, Instant until) {}
 
-    /// All lineages, also those of which nothing is brought back unasked, since it is damaged or
-    /// suspect. The one that was written last comes first.
+    /// Returns all lineages, most recent first, including those with only corrupt or suspect
+    /// backups.
     List<Written> written() {
         return Stream.concat(
                         backups.backups().stream()
@@ -121,7 +121,7 @@ public record RestorableCatalog(
                 .toList();
     }
 
-    /// Whether a lineage is the one that the cluster was in when anything was last written.
+    /// Returns whether the lineage is the most recently written one.
     boolean isCurrent(LineageId lineage) {
         return written().stream()
                 .findFirst()
@@ -129,7 +129,7 @@ public record RestorableCatalog(
                 .isPresent();
     }
 
-    /// The highest revision of any lineage that anything here tells of, 0 for none.
+    /// Returns the highest known revision of any lineage, or 0.
     public long highestRevision() {
         return LongStream.concat(
                         backups.backups().stream()
@@ -140,7 +140,7 @@ public record RestorableCatalog(
                 .orElse(0);
     }
 
-    /// The last backup that this manager took, if the store does not have it.
+    /// Returns the last backup taken by this manager if it is missing from the backup store.
     Optional<BackupId> missingBackup() {
         return highest.backup()
                 .filter(id ->
@@ -149,25 +149,25 @@ public record RestorableCatalog(
                                         backup.id().equals(id) && signedByTrusted(backup)));
     }
 
-    /// How far this manager had brought the archive, if the store does not have it so far.
+    /// Returns the last revision archived by this manager if it is missing from the backup store.
     Optional<HighWatermark.Archived> missingChanges() {
         return highest.archived().filter(mark -> log.reached(mark.lineage()) < mark.revision());
     }
 
-    /// The range whose last revision is the newest moment of all lineages.
+    /// Returns the range that ends at the latest restorable point of all lineages.
     Optional<Range> newestRange() {
         return window().newest().stream().findFirst();
     }
 
-    /// The way to the newest moment; empty when nothing is kept.
+    /// Returns the chain to the latest restorable point, if any.
     public Optional<RestoreChain> newest() {
         return newestRange().flatMap(range -> route(range.lineage(), range.last()));
     }
 
-    /// The best way to a revision: from a snapshot with the last change of users and roles, which
-    /// no log has; of those from the one that most is proven of; of those that are equal in that,
-    /// from the nearest below. Only where none below leads there, it is cut out of a later one
-    /// whose history reaches back so far.
+    /// Returns the best chain to a revision. It prefers the snapshot with the latest users and
+    /// roles, which are not archived, then the highest verification level, then the nearest
+    /// revision. If no earlier snapshot reaches the revision, it truncates a later one that still
+    /// has the history.
     public Optional<RestoreChain> route(LineageId lineage, long revision) {
         var bases = usable(lineage);
         return bases.stream()
@@ -176,35 +176,35 @@ public record RestorableCatalog(
                 .max(
                         Comparator.comparingLong((RestoreChain route) ->
                                         route.base().manifest().auth().revision())
-                                .thenComparing(route -> proven(route.base()))
+                                .thenComparing(route -> rank(route.base()))
                                 .thenComparingLong(route -> route.base().manifest().revision())
                                 .thenComparing(route -> route.base().id()))
                 .or(() ->
                         bases.stream()
-                                .filter(base -> holds(base, revision))
+                                .filter(base -> hasInHistory(base, revision))
                                 .max(
-                                        Comparator.comparing(RestorableCatalog::proven)
+                                        Comparator.comparing(RestorableCatalog::rank)
                                                 .thenComparingLong(
                                                         base -> -base.manifest().revision()))
                                 .map(base -> new RestoreChain(base, revision, List.of())));
     }
 
-    /// That a drill was made of one says no more of its content, and would make every way as long
-    /// as the last drill is ago.
-    private static VerificationLevel proven(Backup base) {
+    /// Ranks `restored` as `hashkv`. A drill says no more about the contents, and ranking it higher
+    /// would replay everything since the last drill.
+    private static VerificationLevel rank(Backup base) {
         return base.level().atLeast(VerificationLevel.HASHKV)
                 ? VerificationLevel.HASHKV
                 : base.level();
     }
 
-    /// Whether a later snapshot was not yet compacted beyond a revision.
-    private static boolean holds(Backup base, long revision) {
+    /// Returns whether a later snapshot still contains the revision in its history.
+    private static boolean hasInHistory(Backup base, long revision) {
         var manifest = base.manifest();
         return revision < manifest.revision()
                 && revision >= Math.max(1, manifest.compactRevision());
     }
 
-    /// The way from one snapshot to a revision at or above its own.
+    /// Returns the chain from a snapshot to a revision at or after the snapshot's own.
     public Optional<RestoreChain> from(Backup base, long revision) {
         long from = base.manifest().revision();
         if (from == revision) {
@@ -226,7 +226,7 @@ public record RestorableCatalog(
         return log.runs().stream().filter(run -> run.lineage().equals(lineage));
     }
 
-    /// The changes after a revision that are archived and follow it without a hole.
+    /// Returns the segments that follow a revision without a gap.
     public List<Entry> following(LineageId lineage, long revision) {
         return runs(lineage)
                 .filter(run -> run.continues(revision))

@@ -6,10 +6,10 @@ import dev.quorate.backup.log.LogCatalog.Entry;
 
 import java.util.List;
 
-/// The way to a revision: a snapshot, and the segments of the log between the two. A revision below
-/// the snapshot's is cut out of it.
+/// A snapshot and the archive segments that lead from it to a revision. For a revision before the
+/// snapshot's own, the snapshot is truncated.
 ///
-/// @param segments in order, without a hole; empty where the snapshot alone has it
+/// @param segments in order and without gaps; empty if the snapshot alone is enough
 public record RestoreChain(Backup base, long revision, List<Entry> segments) {
     public RestoreChain {
         segments = List.copyOf(segments);
@@ -19,27 +19,27 @@ public record RestoreChain(Backup base, long revision, List<Entry> segments) {
         return base.lineage();
     }
 
-    /// Whether what came after the revision is cut off the snapshot.
+    /// Returns whether the changes after the revision are removed from the snapshot.
     public boolean truncates() {
         return revision < base.manifest().revision();
     }
 
-    /// Of the stored segments.
+    /// Returns the stored size of the segments.
     public long segmentBytes() {
         return segments.stream().mapToLong(entry -> entry.segment().objectBytes()).sum();
     }
 
-    /// Of what the segments hold.
+    /// Returns the uncompressed size of the segments.
     public long eventBytes() {
         return segments.stream().mapToLong(entry -> entry.segment().bodyBytes()).sum();
     }
 
-    /// How much is fetched.
+    /// Returns the total download size.
     public long storedBytes() {
         return base.manifest().stored().bytes() + segmentBytes();
     }
 
-    /// How much that is on this machine.
+    /// Returns the total uncompressed size.
     public long rawBytes() {
         return base.manifest().raw().bytes() + eventBytes();
     }

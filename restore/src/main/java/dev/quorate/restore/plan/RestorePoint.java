@@ -5,12 +5,12 @@ import dev.quorate.backup.format.LineageId;
 import java.util.List;
 import java.util.Optional;
 
-/// A revision that can be brought back, and how.
+/// A restorable revision and the chain that leads to it.
 ///
-/// @param moment when it was made; empty where no segment tells
-/// @param lost what was changed after it
-/// @param explanation what the target turned out to mean, in whole sentences
-/// @param caveats what a person should know before, in whole sentences
+/// @param moment the time of the revision; empty if no segment records it
+/// @param lost the changes after the revision
+/// @param explanation sentences that say how the target was resolved
+/// @param caveats sentences to show as warnings
 public record RestorePoint(
         RestoreTarget target,
         RestoreChain route,
@@ -31,13 +31,13 @@ public record RestorePoint(
         return route.lineage();
     }
 
-    /// What a restore leaves behind: the changes of the same lineage after the revision, up to the
-    /// last one that is known of.
+    /// The changes that a restore does not include.
     ///
-    /// @param last the revision itself when nothing was changed after it
-    /// @param events number of changes among them that are archived; empty when some are not
-    /// @param live whether a quorum of the cluster itself answered
-    /// @param later lineages that were written after this one; nothing of them comes back either
+    /// @param last the last known revision of the lineage; the restored revision if nothing
+    ///   followed
+    /// @param events the number of lost events; empty if some are not archived
+    /// @param live whether a quorum of the running cluster confirmed `last`
+    /// @param later the lineages written after this one, which are lost entirely
     public record Lost(long last, Optional<Long> events, boolean live, List<LineageId> later) {
         public Lost {
             later = List.copyOf(later);

@@ -21,28 +21,25 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
 
-/// Finds the revision that a target means, and the way to it. What is damaged is refused; what is
-/// signed by another, or not at all, is named and never chosen.
+/// Resolves a target to a revision and a restore chain. Corrupt, unsigned and untrusted backups are
+/// reported and never selected.
 ///
-/// @param holdings read from the store just now
-/// @param live what the cluster itself says; empty when it was not asked, or does not answer
+/// @param live the revision of the running cluster; empty if it was not queried or did not respond
 public record RestorePointResolver(
         RestorableCatalog holdings,
         LogSearch log,
         SnapshotHistorySearch bases,
         Optional<LiveRevision> live) {
-    /// A revision that was found, before it is known whether a way leads there.
-    ///
-    /// @param explanation what the target turned out to mean
+    /// A resolved revision that may still turn out to have no chain.
     private record Resolved(
             LineageId lineage,
             long revision,
             Optional<RevisionTime> moment,
             List<String> explanation) {}
 
-    /// @throws OperatorException [Failure#TARGET_UNREACHABLE] when nothing is kept at all,
-    ///   [Failure#WRONG_KEY] when it is signed by somebody else, [Failure#MISMATCH] when it is
-    ///   damaged
+    /// @throws OperatorException [Failure#TARGET_UNREACHABLE] if there are no backups,
+    ///   [Failure#WRONG_KEY] if the signer is untrusted, [Failure#MISMATCH] if the backup is
+    ///   corrupt
     public Resolution choose(RestoreTarget target) throws IOException, InterruptedException {
         if (target instanceof RestoreTarget.Snapshot(var id)) {
             var backup = new BackupFilter(holdings).named(id);
@@ -54,7 +51,7 @@ public record RestorePointResolver(
         }
         new BackupFilter(holdings).requireAny();
         return switch (target) {
-            case RestoreTarget.Snapshot _ -> throw new IllegalStateException("chosen above");
+            case RestoreTarget.Snapshot _ -> throw new IllegalStateException("handled above");
             case RestoreTarget.Latest _ -> latest(target);
             case RestoreTarget.Revision revision -> revision(revision);
             case RestoreTarget.Time time -> time(time);
@@ -62,9 +59,7 @@ public record RestorePointResolver(
         };
     }
 
-    /// What an earlier run of a restore has decided, found again.
-    ///
-    /// @param baseId of the snapshot that it took
+    /// Resolves the backup and revision that an interrupted restore used.
     public RestorePoint again(RestoreTarget target, String baseId, long revision)
             throws IOException, InterruptedException {
         var base = new BackupFilter(holdings).named(baseId);
@@ -80,7 +75,8 @@ public record RestorePointResolver(
                 .orThrow();
     }
 
-    /// The moment that an earlier run of a restore took a target for, by the way that is best now.
+    /// Resolves the revision that an interrupted restore selected, using the best chain available
+    /// now.
     public RestorePoint again(RestoreTarget target, LineageId lineage, long revision)
             throws IOException {
         new BackupFilter(holdings).requireAny();
@@ -91,12 +87,12 @@ public record RestorePointResolver(
                                 revision,
                                 Optional.empty(),
                                 List.of(
-                                        "Revision %,d is what the interrupted run before took it for."
+                                        "Resuming with revision %d, which the interrupted restore selected."
                                                 .formatted(revision))))
                 .orThrow();
     }
 
-    /// The same moment by another way.
+    /// Returns the same point with another chain.
     public RestorePoint by(RestorePoint choice, RestoreChain route) {
         return new RestorePoint(
                 choice.target(),
@@ -111,13 +107,14 @@ public record RestorePointResolver(
         return new OperatorException(
                 Failure.TARGET_UNREACHABLE,
                 ErrorCode.SEGMENTS_MISSING,
-                "the archive does not lead from backup %s to revision %d any more"
+                "the archive no longer leads from backup %s to revision %d"
                         .formatted(baseId, revision),
                 "Nothing was changed.",
-                "see what is kept: quorate backup window -c " + holdings.backups().cluster());
+                "quorate backup window -c " + holdings.backups().cluster());
     }
 
-    /// Whoever can delete in the store must not decide what passes for the newest moment.
+    /// Refuses if newer data is missing, so that deleting objects cannot make an older point pass
+    /// as the latest.
     private Resolution latest(RestoreTarget target) throws IOException {
         var newest = holdings.newestRange().orElseThrow();
         var later = new UnreachableRevisions(holdings, newest).what();
@@ -129,15 +126,15 @@ public record RestorePointResolver(
         return new Unreachable(
                 Failure.MISMATCH,
                 ErrorCode.LATEST_NOT_RESTORABLE,
-                "the newest moment cannot be brought back: %s, and what is in the store leads to revision %,d at most; %s"
+                "cannot restore the latest point: %s, but the backup store can restore only up to revision %d; %s"
                         .formatted(
                                 later.get(),
                                 newest.last(),
-                                inTheWay(newest, Long.MAX_VALUE)
+                                blocker(newest, Long.MAX_VALUE)
                                         .map(object -> object.key() + " " + object.reason())
                                         .orElse(
-                                                "objects were deleted, the store was set back, or a"
-                                                        + " snapshot is still being taken")),
+                                                "objects were deleted, the store was rolled back,"
+                                                        + " or a snapshot is still in progress")),
                 holdings,
                 Optional.of(
                         new NearestPoint(
@@ -157,7 +154,7 @@ public record RestorePointResolver(
             return unreachable(
                     target.lineage(),
                     revision,
-                    "revision %,d%s"
+                    "revision %d%s"
                             .formatted(
                                     revision,
                                     target.lineage().map(of -> " of lineage " + of).orElse("")));
@@ -165,11 +162,11 @@ public record RestorePointResolver(
         var explanation = new ArrayList<String>();
         if (lineages.size() > 1) {
             explanation.add(
-                    "Revision %,d is in %d lineages; taken is %s, which was written last."
+                    "Revision %d exists in %d lineages. Using the most recent, %s."
                             .formatted(revision, lineages.size(), lineages.getFirst()));
         } else if (!lineages.getFirst().equals(holdings.lineages().getFirst())) {
             explanation.add(
-                    "Revision %,d is of lineage %s, which was not written last."
+                    "Revision %d belongs to lineage %s, which is not the most recent."
                             .formatted(revision, lineages.getFirst()));
         }
         return take(
@@ -190,7 +187,7 @@ public record RestorePointResolver(
                     new Unreachable(
                             Failure.TARGET_UNREACHABLE,
                             outside(before, after),
-                            "nothing that is kept tells what the cluster was at %s"
+                            "cannot restore to %s: the recovery window does not cover that time"
                                     .formatted(target.at()),
                             holdings,
                             before,
@@ -207,7 +204,8 @@ public record RestorePointResolver(
             return new Unreachable(
                     Failure.TARGET_UNREACHABLE,
                     ErrorCode.NO_SUCH_DELETE,
-                    "no deletion of key '%s'%s is kept".formatted(KeyText.of(target.key()), until),
+                    "no deletion of key '%s'%s found in the backups"
+                            .formatted(KeyText.of(target.key()), until),
                     holdings,
                     Optional.empty(),
                     Optional.empty());
@@ -217,7 +215,7 @@ public record RestorePointResolver(
                     new Unreachable(
                             Failure.TARGET_UNREACHABLE,
                             outside(before, after),
-                            "nothing that is kept tells when key '%s' was deleted last%s: %s"
+                            "cannot determine the last deletion of key '%s'%s: %s"
                                     .formatted(KeyText.of(target.key()), until, why),
                             holdings,
                             before,
@@ -236,13 +234,13 @@ public record RestorePointResolver(
     private List<String> explanation(RestoreTarget.BeforeDelete target, Deletion deletion) {
         var explanation = new ArrayList<String>();
         explanation.add(
-                "Key '%s' was deleted at revision %,d%s; taken is the revision before."
+                "Key '%s' was deleted at revision %d%s. Using the revision before it."
                         .formatted(
                                 KeyText.of(target.key()),
                                 deletion.revision(),
                                 deletion.moment()
                                         .map(TimeExplanation::between)
-                                        .map(when -> ", made " + when)
+                                        .map(when -> ", " + when)
                                         .orElse("")));
         var newest = holdings.newestRange().orElseThrow();
         live.filter(now -> now.revision() > newest.last())
@@ -250,7 +248,7 @@ public record RestorePointResolver(
                         target.before().filter(time -> newest.until().isAfter(time.at())).isEmpty())
                 .ifPresent(now ->
                         explanation.add(
-                                "Whether it was deleted again in revisions %,d to %,d is not known: they are not kept yet."
+                                "The key may have been deleted again in revisions %d to %d, which are not archived yet."
                                         .formatted(newest.last() + 1, now.revision())));
         return explanation;
     }
@@ -269,9 +267,9 @@ public record RestorePointResolver(
                         Optional.of(resolved.lineage()),
                         resolved.revision(),
                         resolved.explanation().isEmpty()
-                                ? "revision %,d".formatted(resolved.revision())
+                                ? "revision %d".formatted(resolved.revision())
                                 : resolved.explanation().getFirst()
-                                        + " Revision %,d".formatted(resolved.revision()));
+                                        + " Revision %d".formatted(resolved.revision()));
     }
 
     private Resolution chosen(
@@ -294,7 +292,7 @@ public record RestorePointResolver(
                         ChainWarnings.of(holdings, route)));
     }
 
-    /// @param wanted the lineage that counts; empty when any will do
+    /// @param wanted the lineage to search; empty for any
     private Unreachable unreachable(Optional<LineageId> wanted, long revision, String what) {
         var ranges =
                 holdings.window().ranges().stream()
@@ -307,15 +305,15 @@ public record RestorePointResolver(
                         ranges,
                         range -> range.first() > revision ? -range.first() : Long.MIN_VALUE);
         var inGap = before.isPresent() && after.isPresent();
-        var inTheWay = before.flatMap(range -> inTheWay(range, revision));
+        var blocker = before.flatMap(range -> blocker(range, revision));
         return new Unreachable(
-                inTheWay.isPresent() ? Failure.MISMATCH : Failure.TARGET_UNREACHABLE,
+                blocker.isPresent() ? Failure.MISMATCH : Failure.TARGET_UNREACHABLE,
                 inGap ? ErrorCode.TARGET_IN_GAP : ErrorCode.TARGET_OUTSIDE_WINDOW,
                 what
                         + (inGap
-                                ? " is in a gap of what is kept" + reason(wanted, revision)
-                                : " is outside of what is kept")
-                        + inTheWay.map(object -> "; %s %s".formatted(object.key(), object.reason()))
+                                ? " is in a gap in the recovery window" + reason(wanted, revision)
+                                : " is outside the recovery window")
+                        + blocker.map(object -> "; %s %s".formatted(object.key(), object.reason()))
                                 .orElse(""),
                 holdings,
                 before.map(range ->
@@ -325,8 +323,8 @@ public record RestorePointResolver(
                         new NearestPoint(range.lineage(), range.first(), Optional.empty())));
     }
 
-    /// What lies where the changes between what can be brought back and a revision should be.
-    private Optional<Unusable> inTheWay(Range before, long revision) {
+    /// Finds an unusable object where the segments between a range and the revision should be.
+    private Optional<Unusable> blocker(Range before, long revision) {
         return holdings.log().alarming().stream()
                 .filter(object ->
                         object.revisions()
@@ -348,7 +346,7 @@ public record RestorePointResolver(
                 .filter(hole -> hole.first() <= revision && revision <= hole.last())
                 .findFirst()
                 .map(hole ->
-                        ", revisions %,d to %,d%s"
+                        ", revisions %d to %d%s"
                                 .formatted(
                                         hole.first(),
                                         hole.last(),
@@ -358,7 +356,7 @@ public record RestorePointResolver(
                 .orElse("");
     }
 
-    /// @param closeness the higher, the nearer; the least for one that does not count
+    /// @param closeness higher for nearer ranges; `Long.MIN_VALUE` excludes a range
     private static Optional<Range> nearest(List<Range> ranges, ToLongFunction<Range> closeness) {
         return ranges.stream()
                 .filter(range -> closeness.applyAsLong(range) != Long.MIN_VALUE)

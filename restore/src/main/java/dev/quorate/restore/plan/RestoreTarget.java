@@ -6,35 +6,35 @@ import dev.quorate.backup.inspect.KeyText;
 import java.time.Instant;
 import java.util.Optional;
 
-/// The moment that a person wants back.
+/// The point in time that the user wants to restore.
 public sealed interface RestoreTarget {
-    /// The newest moment that is kept.
+    /// The latest restorable point.
     record Latest() implements RestoreTarget {}
 
-    /// A backup, by its id or the beginning of one.
+    /// A backup, identified by its ID or a prefix of the ID.
     record Snapshot(String id) implements RestoreTarget {}
 
-    /// The store as it was right after a revision.
+    /// The state immediately after a revision.
     ///
     /// @param revision at least 1
-    /// @param lineage that it is of; empty for the one that was written last of those that have it
+    /// @param lineage empty for the most recent lineage that has the revision
     record Revision(long revision, Optional<LineageId> lineage) implements RestoreTarget {
         public Revision(long revision) {
             this(revision, Optional.empty());
         }
     }
 
-    /// The store as it was at a time: all that had been received by then.
+    /// The state at a time, including all changes that the archiver had received by then.
     ///
-    /// @param text as it was typed
+    /// @param text the time as the user typed it
     record Time(Instant at, String text) implements RestoreTarget {}
 
-    /// The store as it was right before a key was deleted for the last time.
+    /// The state immediately before the last deletion of a key.
     ///
-    /// @param before only deletions up to then count; empty for all that are kept
+    /// @param before ignores deletions after this time
     record BeforeDelete(byte[] key, Optional<Time> before) implements RestoreTarget {}
 
-    /// As it was asked for.
+    /// Returns the target as the user specified it.
     default String requested() {
         return switch (this) {
             case Latest _ -> "latest";
@@ -48,13 +48,13 @@ public sealed interface RestoreTarget {
         };
     }
 
-    /// Whether a time says which moment is meant.
+    /// Returns whether the target depends on a time.
     default boolean timed() {
         return this instanceof Time
                 || (this instanceof BeforeDelete(_, var before) && before.isPresent());
     }
 
-    /// How it was asked for, in one word.
+    /// Returns the kind of target as one word.
     default String kind() {
         return switch (this) {
             case Latest _ -> "latest";

@@ -2,8 +2,8 @@ package dev.quorate.restore.plan;
 
 import java.time.Instant;
 
-/// When a revision was made, as whoever archived it saw it.
+/// The interval in which a revision was committed, as observed by the archiver.
 ///
-/// @param notBefore the earliest that is possible
-/// @param notAfter when it had been received
+/// @param notBefore the earliest possible time
+/// @param notAfter the time when the archiver received the revision
 public record RevisionTime(long revision, Instant notBefore, Instant notAfter) {}

@@ -11,17 +11,16 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// Looks into the history that a snapshot itself still has, for which it has to be fetched.
+/// Searches the history inside a snapshot, which requires downloading it.
 @FunctionalInterface
 public interface SnapshotHistorySearch {
-    /// Between two deletions, or since the last one, a key is the same to etcd however often it is
-    /// put.
+    /// One generation of a key, from its creation to its deletion.
     ///
-    /// @param created the first revision that it is known to have been there at
-    /// @param deleted empty for one that is still there
+    /// @param created the first revision at which the key is known to have existed
+    /// @param deleted empty if the key still exists
     record Life(long created, OptionalLong deleted) {
-        /// What the entries of a snapshot tell of a key. A compaction drops the older ones first,
-        /// so that a deletion which came after one that is left is left, too.
+        /// Reads the generations of a key from a snapshot. Compaction removes older entries first,
+        /// so every deletion after a remaining entry also remains.
         public static List<Life> of(EntryCursor entries, byte[] key) throws SnapshotException {
             var lives = new ArrayList<Life>();
             long created = 0;
@@ -45,16 +44,17 @@ public interface SnapshotHistorySearch {
             return lives;
         }
 
-        /// Whether the key was there all along from before some revisions until after them.
+        /// Returns whether the key existed throughout a range of revisions.
         boolean outlasts(long first, long last) {
             return created < first && (deleted.isEmpty() || deleted.getAsLong() > last);
         }
     }
 
-    /// What a snapshot still tells of a key, oldest first.
+    /// Returns the generations of a key that a snapshot still contains, oldest first.
     List<Life> lives(Manifest snapshot, byte[] key) throws IOException, InterruptedException;
 
-    /// How lineages began; without it, one that goes on from another seems to lack its beginning.
+    /// Returns the origins of the lineages. Without them, a restored lineage appears to have a gap
+    /// at its start.
     default List<LineageManifest> origins() throws IOException {
         return List.of();
     }

@@ -1,5 +1,6 @@
 package dev.quorate.restore.plan;
 
+import dev.quorate.Text;
 import dev.quorate.restore.plan.TimeSearch.Found;
 
 import java.time.Instant;
@@ -7,27 +8,29 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Tells a person what a time came to, and how sure that is.
+/// Explains which revision a time resolved to, and how certain that is.
 final class TimeExplanation {
     private TimeExplanation() {}
 
     static List<String> of(Instant time, Found found) {
         var text = new ArrayList<String>();
         text.add(
-                "%s is revision %,d%s."
+                "%s resolves to revision %d%s."
                         .formatted(
                                 time,
                                 found.revision(),
-                                found.last().map(last -> ", made " + between(last)).orElse("")));
+                                found.last()
+                                        .map(last -> ", committed " + between(last))
+                                        .orElse("")));
         found.next()
                 .ifPresent(next ->
                         text.add(
-                                "The next, revision %,d, was made %s."
+                                "The next change, revision %d, was committed %s."
                                         .formatted(next.revision(), between(next))));
         if (found.possible() > 0) {
             text.add(
-                    "%,d revisions above may have been made by then too: nobody had received them yet."
-                            .formatted(found.possible()));
+                    "%s may also have been committed by then, but had not reached the archiver."
+                            .formatted(Text.count(found.possible(), "later revision")));
         }
         return text;
     }

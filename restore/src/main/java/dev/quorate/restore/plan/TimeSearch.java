@@ -12,17 +12,17 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/// Finds the revision that a cluster was at, at a time. What counts is when changes had been
-/// received: all that is before the answer was certainly made by then. A time between two points of
-/// which nobody recorded what happened between them has no answer.
+/// Finds the revision of a cluster at a given time. It uses the times at which changes were
+/// received, so every included change was certainly committed by then. A time in an interval with
+/// no recorded history has no answer.
 ///
-/// @param live of the lineage that was written last
+/// @param live the revision of the running cluster, which belongs to the most recent lineage
 record TimeSearch(RestorableCatalog holdings, LogSearch log, Optional<LiveRevision> live) {
     sealed interface Answer {}
 
-    /// @param last when the revision was made, where the log tells
-    /// @param next the first revision that had not been received
-    /// @param possible how many revisions above may have been made by then all the same
+    /// @param last the time of the revision, if the archive records it
+    /// @param next the first revision that had not been received yet
+    /// @param possible the number of later revisions that may also have been committed by then
     record Found(
             LineageId lineage,
             long revision,
@@ -52,22 +52,24 @@ record TimeSearch(RestorableCatalog holdings, LogSearch log, Optional<LiveRevisi
 
     private Answer at(LineageId lineage, Instant time, Optional<LiveRevision> asked)
             throws IOException {
-        long there = reached(lineage, time);
+        long reached = reached(lineage, time);
         for (var entry : holdings.segments(lineage)) {
             if (entry.segment().notAfter().isAfter(time)) {
-                var cut = log.cut(entry, time, there);
+                var cut = log.cut(entry, time, reached);
                 if (cut.next().isPresent()) {
-                    return within(entry, cut, time, there);
+                    return within(entry, cut, time, reached);
                 }
             }
         }
-        return behindAll(lineage, time, asked);
+        return afterLastSegment(lineage, time, asked);
     }
 
-    /// The highest revision that the cluster was certainly at by a time, 0 for none. An archiver
-    /// that was away receives hours of changes at once, and a snapshot that was begun meanwhile
-    /// tells how far the cluster had come; what is above in it was written while it was taken. What
-    /// follows changes that were certainly made later was so, too: its clock ran behind.
+    /// Returns the highest revision that the cluster had certainly reached by a time, or 0.
+    ///
+    /// After an outage the archiver receives hours of changes at once, so a snapshot started during
+    /// the outage is better evidence. Only its barrier revision counts, because higher revisions
+    /// were written while it was taken. A snapshot beyond changes that were certainly committed
+    /// later is ignored: its clock was behind.
     private long reached(LineageId lineage, Instant time) {
         long later =
                 holdings.segments(lineage).stream()
@@ -88,8 +90,8 @@ record TimeSearch(RestorableCatalog holdings, LogSearch log, Optional<LiveRevisi
                 .orElse(0);
     }
 
-    /// @param there a revision that the cluster was at by then
-    private Answer within(Entry segment, LogSearch.Cut cut, Instant time, long there) {
+    /// @param reached a revision that the cluster had reached by that time
+    private Answer within(Entry segment, LogSearch.Cut cut, Instant time, long reached) {
         if (cut.last().isPresent()) {
             var last = cut.last().get();
             return new Found(
@@ -100,7 +102,7 @@ record TimeSearch(RestorableCatalog holdings, LogSearch log, Optional<LiveRevisi
                 points(segment.lineage())
                         .filter(known -> known.revision() == start && !known.at().isAfter(time))
                         .findFirst();
-        return point.isPresent() || there == start
+        return point.isPresent() || reached == start
                 ? new Found(
                         segment.lineage(),
                         start,
@@ -110,7 +112,7 @@ record TimeSearch(RestorableCatalog holdings, LogSearch log, Optional<LiveRevisi
                 : outside(segment.lineage(), time);
     }
 
-    private Answer behindAll(LineageId lineage, Instant time, Optional<LiveRevision> asked) {
+    private Answer afterLastSegment(LineageId lineage, Instant time, Optional<LiveRevision> asked) {
         var last =
                 points(lineage)
                         .filter(point -> !point.at().isAfter(time))
@@ -145,7 +147,7 @@ record TimeSearch(RestorableCatalog holdings, LogSearch log, Optional<LiveRevisi
                         .map(point -> point.nearest(lineage)));
     }
 
-    /// Where it is known what the cluster was at: the ends of segments, and snapshots.
+    /// Returns the points at which the cluster's revision is known: segment ends and snapshots.
     private Stream<Point> points(LineageId lineage) {
         List<Backup> bases = holdings.usable(lineage);
         return Stream.concat(

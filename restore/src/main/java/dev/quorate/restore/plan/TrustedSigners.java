@@ -7,18 +7,18 @@ import dev.quorate.certs.VerifyingKey;
 
 import java.util.Optional;
 
-/// Whose signature is believed.
+/// Determines which signing key is trusted.
 public sealed interface TrustedSigners {
-    /// The key of a cluster that this manager knows.
+    /// The key of a cluster in the state directory.
     record Known(VerifyingKey key) implements TrustedSigners {}
 
-    /// A person vouches for the key with this fingerprint.
+    /// The key with a fingerprint that the user supplied.
     record Fingerprint(String text) implements TrustedSigners {}
 
-    /// Nobody vouches for any key.
+    /// No key is trusted.
     record None() implements TrustedSigners {}
 
-    /// The one key whose signatures count, looked for among those who signed backups.
+    /// Returns the trusted key. A fingerprint is looked up among the signers of the backups.
     default Optional<VerifyingKey> key(Catalog backups) {
         return switch (this) {
             case Known(var key) -> Optional.of(key);

@@ -7,50 +7,51 @@ import dev.quorate.backup.log.RecoveryWindow.Range;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// What was kept of a cluster after the newest moment that can be brought back, as the store itself
-/// or this manager's records tell. Suspect snapshots, and those that a look has found damaged, are
-/// passed over knowingly and are not among it.
+/// Detects data that was backed up after the latest restorable point, from the backup store and
+/// from local records. Backups known to be suspect or corrupt are skipped deliberately and do not
+/// count.
 ///
-/// @param newest of what can be brought back
+/// @param newest the latest restorable range
 record UnreachableRevisions(RestorableCatalog holdings, Range newest) {
-    /// In half a sentence; empty when the newest is the newest.
+    /// Describes the newer data as a clause; empty if there is none.
     Optional<String> what() {
-        return changesTakenAway().or(this::changesCutOff).or(this::backupTakenAway);
+        return missingChanges().or(this::disconnectedChanges).or(this::missingBackup);
     }
 
-    private Optional<String> changesTakenAway() {
+    private Optional<String> missingChanges() {
         return holdings.missingChanges()
                 .filter(mark ->
                         mark.lineage().equals(newest.lineage())
                                 ? mark.revision() > newest.last()
                                 : !holdings.lineages().contains(mark.lineage()))
                 .map(mark ->
-                        "this manager had archived revision %,d of lineage %s"
+                        "this manager archived revision %d of lineage %s"
                                 .formatted(mark.revision(), mark.lineage()));
     }
 
-    private Optional<String> changesCutOff() {
+    private Optional<String> disconnectedChanges() {
         long reached = holdings.log().reached(newest.lineage());
-        var behindOneThatIsPassedOver =
+        var followsSkippedBackup =
                 ours().filter(Backup::complete)
                         .anyMatch(backup ->
                                 backup.lineage().equals(newest.lineage())
                                         && backup.manifest().revision() > newest.last());
-        return reached > newest.last() && !behindOneThatIsPassedOver
-                ? Optional.of("changes are archived up to revision %,d".formatted(reached))
+        return reached > newest.last() && !followsSkippedBackup
+                ? Optional.of("changes are archived up to revision %d".formatted(reached))
                 : Optional.empty();
     }
 
-    private Optional<String> backupTakenAway() {
+    private Optional<String> missingBackup() {
         return Stream.concat(
                         holdings.missingBackup().stream(),
                         ours().filter(backup -> !backup.complete()).map(Backup::id))
                 .filter(this::later)
                 .findFirst()
-                .map("backup %s is gone"::formatted);
+                .map("backup %s is missing"::formatted);
     }
 
-    /// By time, since it may be of another lineage; where nobody writes, a later one has no more.
+    /// Compares by time, because the backup may belong to another lineage. A later backup of the
+    /// same revision has no newer data.
     private boolean later(BackupId id) {
         return id.revision() != newest.last() && id.takenAt().isAfter(newest.until());
     }

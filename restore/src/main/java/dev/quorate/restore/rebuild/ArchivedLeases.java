@@ -14,15 +14,16 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.LongStream;
 
-/// What the archive says of leases. Those live that did at a moment, or were found soon after it;
-/// one whose end went unnoticed runs out in the restored cluster as it did before.
+/// The leases recorded in the archive. A lease counts as alive if it was alive at the restored
+/// point or was discovered shortly after. A lease whose end was not noticed expires normally in the
+/// restored cluster.
 ///
-/// @param seconds for which they were granted, by id
-/// @param alive at that moment, as far as they were found since the snapshot
+/// @param seconds the granted TTLs by lease ID
+/// @param alive the leases discovered since the snapshot that were alive at the restored point
 public record ArchivedLeases(Map<Long, Long> seconds, Set<Long> alive) implements LeaseTtls {
     static final ArchivedLeases NONE = new ArchivedLeases(Map.of(), Set.of());
 
-    /// One that no key hangs on is in the next list.
+    /// A lease without keys is discovered by the next lease listing.
     private static final Duration FOUND_WITHIN = ArchiveSettings.DEFAULT.listEvery();
 
     public ArchivedLeases {
@@ -30,13 +31,14 @@ public record ArchivedLeases(Map<Long, Long> seconds, Set<Long> alive) implement
         alive = Set.copyOf(alive);
     }
 
-    /// @param said in any order: two archivers may have asked at once
-    /// @param based when the snapshot was taken, which knows better what was before
-    /// @param moment that is restored; a segment also tells what became of leases after it
-    static ArchivedLeases of(List<LeaseGrant> said, Instant based, Instant moment) {
+    /// @param grants the observations in any order, because two archivers may have run at once
+    /// @param snapshotTime the time of the snapshot, which is authoritative for earlier leases
+    /// @param moment the restored time; a segment may also contain later observations
+    static ArchivedLeases of(List<LeaseGrant> grants, Instant snapshotTime, Instant moment) {
         var seconds = new HashMap<Long, Long>();
         var found = new HashMap<Long, Instant>();
-        for (var grant : said.stream().sorted(Comparator.comparing(LeaseGrant::askedAt)).toList()) {
+        for (var grant :
+                grants.stream().sorted(Comparator.comparing(LeaseGrant::askedAt)).toList()) {
             if (grant.askedAt().isAfter(moment) && found.containsKey(grant.lease())) {
                 continue;
             }
@@ -47,7 +49,8 @@ public record ArchivedLeases(Map<Long, Long> seconds, Set<Long> alive) implement
                 found.remove(grant.lease());
             }
         }
-        found.values().removeIf(at -> at.isBefore(based) || at.isAfter(moment.plus(FOUND_WITHIN)));
+        found.values()
+                .removeIf(at -> at.isBefore(snapshotTime) || at.isAfter(moment.plus(FOUND_WITHIN)));
         return new ArchivedLeases(seconds, found.keySet());
     }
 

@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// What is in a store that is to be rebuilt, beside the values themselves.
+/// Summarizes the contents of the keyspace to be restored.
 ///
-/// @param keys that are alive at the revision
-/// @param encryptionKeys that Kubernetes needs to read its values
-/// @param leases that keys hang on
-/// @param leasesMade those of them that the snapshot has no record of
-/// @param leasesAssumed those of these whose time to live nobody knew
-/// @param alarms that are left behind
+/// @param keys the number of keys at the revision
+/// @param encryptionKeys the keys that Kubernetes needs to decrypt its values
+/// @param leases the number of leases with attached keys
+/// @param leasesMade those leases that are missing from the snapshot and are re-created
+/// @param leasesAssumed those re-created leases whose TTL is unknown
+/// @param alarms the number of alarms that are dropped
 public record ContentSummary(
         long keys,
         List<KubernetesEncryptionKey> encryptionKeys,
@@ -27,7 +27,7 @@ public record ContentSummary(
         encryptionKeys = List.copyOf(encryptionKeys);
     }
 
-    /// Reads all keys that are alive.
+    /// Reads every key to build the summary.
     public static ContentSummary of(StagedInputs materials)
             throws IOException, InterruptedException {
         var encryptionKeys = new TreeSet<KubernetesEncryptionKey>();

@@ -27,15 +27,15 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.Set;
 
-/// The changes of a log, brought onto this machine: the engine reads them more than once, and a
-/// store is asked for them only once. Its pages are the operating system's, so memory stays flat.
+/// A local copy of archived changes, so that the rebuild can read them repeatedly after one
+/// download. The file is memory-mapped, so heap use stays constant.
 public final class EventSpool implements EventSource, AutoCloseable {
     private static final ValueLayout.OfLong LONG =
             ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
     private static final ValueLayout.OfInt INT =
             ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
 
-    /// Revision, position, whether it is a deletion, length.
+    /// Revision, sub-revision, deletion flag and length.
     private static final long HEAD_BYTES = Long.BYTES + Integer.BYTES + 1 + Integer.BYTES;
 
     private static final int BUFFER_BYTES = 256 << 10;
@@ -50,13 +50,12 @@ public final class EventSpool implements EventSource, AutoCloseable {
         this.received = received;
     }
 
-    /// Takes all changes up to a revision, and leaves the cursor where its segment ends, so that it
-    /// knows the leases of all that was taken.
+    /// Copies all changes up to a revision. Leaves the cursor at the end of that segment, so that
+    /// it has the leases of all copied changes.
     ///
-    /// @param file is made, mode 0600; the caller deletes it
-    /// @param cursor opened behind the base
-    /// @param lineage that it reads
-    /// @throws OperatorException [Failure#MISMATCH] when they do not lead to that revision
+    /// @param file created with mode 0600; the caller deletes it
+    /// @param cursor positioned after the snapshot's revision
+    /// @throws OperatorException [Failure#MISMATCH] if the archive ends before the revision
     public static EventSpool fill(Path file, LogCursor cursor, LineageId lineage, long upTo)
             throws IOException {
         var ownerOnly =
@@ -92,20 +91,20 @@ public final class EventSpool implements EventSource, AutoCloseable {
         return new OperatorException(
                 Failure.MISMATCH,
                 ErrorCode.SEGMENT_DAMAGED,
-                "the archive cannot be read from revision %d on, and revision %d is wanted: %s"
+                "cannot restore revision %2$d: the archive is unreadable from revision %1$d: %3$s"
                         .formatted(
                                 cursor.revision() + 1,
                                 upTo,
                                 cursor.unusable().stream()
                                         .map(object -> object.key() + " " + object.reason())
                                         .findFirst()
-                                        .orElse("segments are gone")),
-                "Nothing was placed.",
-                "take the last revision before it: --to-revision %s@%d"
+                                        .orElse("segments are missing")),
+                "No data was restored.",
+                "restore the last readable revision with --to-revision %s@%d"
                         .formatted(lineage, cursor.revision()));
     }
 
-    /// When the archive had the last of them.
+    /// Returns the time when the archiver received the last change.
     Instant received() {
         return received;
     }

@@ -12,12 +12,13 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 
-/// How base and changes stand beside what members of the source answered to HashKV.
+/// Compares the rebuilt keyspace with the HashKV samples taken from the source cluster.
 ///
-/// @param agreed the newest answer that is the same
-/// @param contradiction the newest that is another, where nobody had the same then or later
+/// @param agreed the newest matching sample
+/// @param contradiction the newest mismatch, unless a sample at the same or a later revision
+///   matches
 record HashKvComparison(Optional<HashKvSample> agreed, Optional<Contradiction> contradiction) {
-    /// What base and changes give.
+    /// Computes HashKV from the snapshot and the changes.
     @FunctionalInterface
     interface Content {
         HashKv hashKv(long revision, long compactRevision) throws IOException, InterruptedException;
@@ -25,17 +26,16 @@ record HashKvComparison(Optional<HashKvSample> agreed, Optional<Contradiction> c
 
     record Contradiction(HashKvSample mark, HashKv.Hash computed) {}
 
-    /// A member whose data is damaged contradicts what all others had: of those who were asked
-    /// together, one that agrees is enough. An earlier answer says nothing of what came after it.
+    /// Compares the samples, newest first. One match per revision is enough, because a corrupt
+    /// member disagrees with all others. A match says nothing about later revisions.
     ///
-    /// @param answers by revision
+    /// @param answers the samples by revision
     static HashKvComparison of(NavigableMap<Long, List<HashKvSample>> answers, Content content)
             throws IOException, InterruptedException {
         var contradiction = Optional.<Contradiction>empty();
         for (var asked : answers.descendingMap().values()) {
             for (var mark : asked) {
-                // One that cannot be compared was asked after a compaction that the snapshot has
-                // not seen, or before.
+                // A sample is not comparable if its compaction revision does not fit the snapshot.
                 if (content.hashKv(mark.revision(), mark.compactRevision())
                         instanceof HashKv.Hash computed) {
                     if (computed.agreesWith(mark.hash())) {
@@ -53,27 +53,25 @@ record HashKvComparison(Optional<HashKvSample> agreed, Optional<Contradiction> c
         return new HashKvComparison(Optional.empty(), contradiction);
     }
 
-    /// Why nothing may be made of them.
-    ///
-    /// @param base that they begin with
+    /// Returns the error for a mismatch, if there is one.
     Optional<OperatorException> refusal(Manifest base) {
         return contradiction.map(other ->
                 new OperatorException(
                         Failure.MISMATCH,
                         ErrorCode.ARCHIVE_CONTRADICTS_CLUSTER,
-                        "backup %s and the archive behind it give hash %d at revision %d, where member %s answered %d"
+                        "HashKV mismatch: backup %s and its archive give %d at revision %d, but member %s reported %d"
                                 .formatted(
                                         base.id(),
                                         Integer.toUnsignedLong(other.computed().value()),
                                         other.mark().revision(),
                                         other.mark().member(),
                                         Integer.toUnsignedLong(other.mark().hash())),
-                        "Nothing was made of them.",
+                        "No data was restored.",
                         agreed.map(same ->
-                                        "take the last moment that is known to be right: --to-revision %s@%d"
+                                        "restore the last verified revision with --to-revision %s@%d"
                                                 .formatted(base.lineage(), same.revision()))
                                 .orElse(
-                                        "choose a snapshot after that: quorate backup list -c "
+                                        "choose a later backup:\nquorate backup list -c "
                                                 + base.cluster())));
     }
 }

@@ -5,16 +5,16 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// A key with which Kubernetes encrypted values before it gave them to etcd
-/// (`k8s.io/apiserver/pkg/storage/value/encrypt`, prefix `k8s:enc:PROVIDER:VERSION:KEY:`). Without
-/// it the restored values cannot be read.
+/// Identifies a key that Kubernetes used to encrypt values at rest
+/// (`k8s.io/apiserver/pkg/storage/value/encrypt`, prefix `k8s:enc:PROVIDER:VERSION:KEY:`). The
+/// restored values are unreadable without that key.
 public record KubernetesEncryptionKey(String provider, String version, String key)
         implements Comparable<KubernetesEncryptionKey> {
     private static final Pattern PREFIX =
             Pattern.compile("k8s:enc:([\\w-]+):(v\\d+):([^:\\p{Cntrl}]+):.*", Pattern.DOTALL);
     private static final int PREFIX_BYTES_MAX = 512;
 
-    /// The key that a value names at its beginning.
+    /// Parses the prefix of a value.
     static Optional<KubernetesEncryptionKey> of(byte[] value) {
         if (value.length < 8 || value[0] != 'k' || value[3] != ':') {
             return Optional.empty();
@@ -33,7 +33,7 @@ public record KubernetesEncryptionKey(String provider, String version, String ke
         return toString().compareTo(other.toString());
     }
 
-    /// `PROVIDER:VERSION:KEY`.
+    /// Returns `PROVIDER:VERSION:KEY`.
     @Override
     public String toString() {
         return "%s:%s:%s".formatted(provider, version, key);

@@ -4,24 +4,25 @@ import dev.quorate.backup.snapshot.mvcc.TombstoneRule;
 import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
-/// What becomes of history and revisions in the file that is written.
+/// Controls the history and the revisions of a rebuilt snapshot.
 ///
-/// @param historyKept whether what came before the revision can be read in it
-/// @param version of the etcd that will serve it
+/// @param historyKept whether earlier revisions stay readable
+/// @param version the etcd version that will serve the data
 public record RebuildOptions(RevisionBump bump, boolean historyKept, EtcdVersion version) {
-    /// Where compactions at a deletion keep it (`mvcc/key_index.go`).
+    /// The first patch releases in which compacting at a deletion retains its tombstone
+    /// (`mvcc/key_index.go`).
     private static final int KEPT_SINCE_3_4 = 34;
 
     private static final int KEPT_SINCE_3_5 = 16;
 
     public RebuildOptions {
         if (historyKept && bump instanceof RevisionBump.To) {
-            throw new IllegalArgumentException("to raise revisions ends history");
+            throw new IllegalArgumentException("a revision bump cannot preserve history");
         }
     }
 
-    /// Without history the file is smaller, and etcd, which reads all of it at its start, serves
-    /// much sooner.
+    /// Applies the options. Without history the file is smaller, and etcd, which reads all of it at
+    /// startup, starts much sooner.
     Rebuild applyTo(Rebuild plan) {
         if (historyKept) {
             return plan;

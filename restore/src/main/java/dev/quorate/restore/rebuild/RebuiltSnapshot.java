@@ -13,24 +13,22 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// A store, rebuilt in a file that etcd's own restore tool takes.
+/// A rebuilt snapshot file that etcd's restore tool accepts.
 ///
-/// @param route that it was rebuilt along
-/// @param leases that the archive knew of
-/// @param insight what is in it
-/// @param mark the answer of a member of the source that base and changes were held against; empty
-///   where none is archived that can be compared
+/// @param route the chain that was actually used
+/// @param leases the leases found in the archive
+/// @param mark the source cluster's HashKV sample that matched; empty if none is comparable
 public record RebuiltSnapshot(
         RestoreChain route,
         ArchivedLeases leases,
         RebuildResult rebuilt,
         ContentSummary insight,
         Optional<HashKvSample> mark) {
-    /// Proves that the materials are the source's, as far as a member of it has ever told, then
-    /// writes the file and reads it back.
+    /// Verifies the inputs against the source cluster's HashKV samples, then writes the file and
+    /// reads it back.
     ///
-    /// @param target in an existing directory; no such file may exist
-    /// @throws OperatorException [Failure#MISMATCH] when they are not
+    /// @param target a file that does not exist, in a directory that does
+    /// @throws OperatorException [Failure#MISMATCH] if verification fails
     public static RebuiltSnapshot write(StagedInputs materials, RebuildOptions shape, Path target)
             throws IOException, InterruptedException {
         try {
@@ -43,30 +41,29 @@ public record RebuiltSnapshot(
             throw new OperatorException(
                     Failure.MISMATCH,
                     ErrorCode.REBUILD_IMPOSSIBLE,
-                    "revision %d cannot be rebuilt from backup %s: %s"
+                    "cannot rebuild revision %d from backup %s: %s"
                             .formatted(
                                     materials.route().revision(),
                                     materials.route().base().id(),
                                     impossible.getMessage()),
-                    "Nothing was placed.",
-                    "check what is stored: quorate backup verify --all -c "
+                    "No data was restored.",
+                    "quorate backup verify --all -c "
                             + materials.route().base().manifest().cluster(),
                     impossible);
         }
     }
 
-    /// Holds base and changes against what members of the source answered.
+    /// Verifies the inputs against the source cluster's HashKV samples.
     ///
-    /// @return the newest answer that is the same; empty where none is archived that can be
-    ///   compared
-    /// @throws OperatorException [Failure#MISMATCH] when they are not the source's
+    /// @return the newest matching sample; empty if none is comparable
+    /// @throws OperatorException [Failure#MISMATCH] on a mismatch
     public static Optional<HashKvSample> compare(StagedInputs materials)
             throws IOException, InterruptedException {
-        var told = HashKvComparison.of(materials.marks(), materials.rebuild()::hashKv);
-        var refusal = told.refusal(materials.route().base().manifest());
+        var comparison = HashKvComparison.of(materials.marks(), materials.rebuild()::hashKv);
+        var refusal = comparison.refusal(materials.route().base().manifest());
         if (refusal.isPresent()) {
             throw refusal.get();
         }
-        return told.agreed();
+        return comparison.agreed();
     }
 }

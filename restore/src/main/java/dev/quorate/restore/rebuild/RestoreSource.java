@@ -15,14 +15,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// Where the parts of a restore come from.
+/// The repository and archive from which a restore fetches its inputs.
 ///
-/// @param catalogue of the log, as it was when the way was chosen
-/// @param others among which another way is looked for when parts of that one prove damaged; empty
-///   where no other will do
-/// @param damaged segments that are used no more
-/// @param leases as an interrupted restore found them: segments that were merged since tell of
-///   later ones, too; empty where the segments are to be asked
+/// @param catalogue the archive catalog from which the chain was selected
+/// @param others the catalog to search for another chain if an object is corrupt; empty to allow no
+///   fallback
+/// @param damaged the segments found to be corrupt
+/// @param leases the leases that an interrupted restore used, because segments merged since then
+///   also contain later ones; empty to read them from the segments
 public record RestoreSource(
         BackupRepository backups,
         ChangeLog log,
@@ -42,19 +42,20 @@ public record RestoreSource(
         this(backups, log, catalogue, Optional.empty());
     }
 
-    /// The same for one who goes the chosen way or none.
+    /// Returns a copy that allows no fallback to another chain.
     public RestoreSource withoutOthers() {
         return new RestoreSource(backups, log, catalogue, Optional.empty(), damaged, leases);
     }
 
-    /// The same for one who goes on where a member has its data already.
+    /// Returns a copy for resuming after a member already has its data.
     ///
-    /// @param found when that was made; empty where an older program did
+    /// @param found the leases in that data
     public RestoreSource goneOnWith(Optional<ArchivedLeases> found) {
         return new RestoreSource(backups, log, catalogue, Optional.empty(), damaged, found);
     }
 
-    /// What is left of it, listed anew: segments that are gone may have been merged.
+    /// Returns a copy without the given segments. Lists the archive again, because missing segments
+    /// may have been merged.
     RestoreSource without(List<Unusable> more) throws IOException {
         var now = log.catalogue();
         var keys = new HashSet<>(damaged);
@@ -71,13 +72,13 @@ public record RestoreSource(
                 leases);
     }
 
-    /// What is left of it without a snapshot.
+    /// Returns a copy without the given backup.
     RestoreSource without(Backup base) {
         return new RestoreSource(
                 backups, log, catalogue, others.map(all -> all.without(base)), damaged, leases);
     }
 
-    /// The best way, over what is left, to where another leads.
+    /// Returns the best remaining chain to the same revision.
     Optional<RestoreChain> insteadOf(RestoreChain route) {
         return others.flatMap(all -> all.over(catalogue).route(route.lineage(), route.revision()));
     }

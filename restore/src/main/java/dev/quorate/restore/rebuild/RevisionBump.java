@@ -1,40 +1,37 @@
 package dev.quorate.restore.rebuild;
 
-/// Whether a restored cluster goes on far beyond every revision that was ever served.
+/// Decides whether a restored cluster starts far above every revision that the source ever served.
 ///
-/// Without it the restored revisions repeat ones that clients have seen with other content: a
-/// watcher that resumes at its last revision misses changes, and a cache keeps what is gone. With
-/// it, and the history before it marked compacted, each such client is told to read anew. It is
-/// what `etcdutl snapshot restore --bump-revision --mark-compacted` does since 3.4.27 and 3.5.10;
-/// here the file is written so, for every version.
+/// Without a bump, the cluster reuses revision numbers that clients have seen with other contents:
+/// a resumed watch misses changes, and caches retain deleted keys. With a bump, and older revisions
+/// marked compacted, such clients must relist. `etcdutl snapshot restore --bump-revision
+/// --mark-compacted` does the same since 3.4.27 and 3.5.10. Quorate writes the bump into the file,
+/// which works with every version.
 public sealed interface RevisionBump {
-    /// What upstream advises where nobody knows the last revision that was served.
+    /// The bump that etcd's documentation recommends when the last served revision is unknown.
     long REVISIONS = 1_000_000_000L;
 
-    /// @param served the revision at which the restored cluster begins
+    /// @param served the first revision of the restored cluster
     record To(long served) implements RevisionBump {}
 
-    /// @param reason why not
+    /// @param reason completes the sentence "Revisions are not bumped"
     record None(String reason) implements RevisionBump {}
 
-    /// As far beyond the highest revision that is known of as upstream advises.
+    /// Returns the recommended bump.
     ///
-    /// @param highest that clients can have seen
+    /// @param highest the highest revision that clients may have seen
     static RevisionBump beyond(long highest) {
         return new To(highest + REVISIONS);
     }
 
-    /// A person wants it so.
+    /// Returns no bump, at the user's request.
     static RevisionBump leftOut() {
-        return new None(
-                "left out as asked: watchers that resume from before the restore can miss changes,"
-                        + " so restart every client");
+        return new None("(--no-bump). Resumed watches can miss changes, so restart every client");
     }
 
-    /// History is kept, and a bump would mark it compacted.
+    /// Returns no bump, because a bump would mark the preserved history compacted.
     static RevisionBump historyKept() {
         return new None(
-                "history is kept, and to raise them would end it: watchers that resume from before"
-                        + " the restore can miss changes, so restart every client");
+                "(--keep-history). Resumed watches can miss changes, so restart every client");
     }
 }

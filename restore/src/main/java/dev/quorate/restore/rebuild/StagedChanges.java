@@ -2,6 +2,7 @@ package dev.quorate.restore.rebuild;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.log.LogCatalog.Entry;
@@ -16,19 +17,18 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// The changes of one restore, brought onto this machine.
+/// The archived changes of one restore, downloaded to this machine.
 ///
-/// @param route that they lead along: another than the chosen one where segments of that proved
-///   damaged
-/// @param spool empty where the snapshot alone has the revision; the caller closes it
-/// @param marks what members of the source answered to HashKV along the way
+/// @param route the chain that was used; differs from the plan if a segment was corrupt
+/// @param spool empty if the snapshot alone is enough; the caller closes it
+/// @param marks the HashKV samples in the segments
 record StagedChanges(
         RestoreChain route,
         Optional<EventSpool> spool,
         ArchivedLeases leases,
         List<HashKvSample> marks) {
-    /// @param file is made where there are changes; the caller deletes it
-    /// @throws OperatorException [Failure#MISMATCH] when no way leads to the revision
+    /// @param file created if there are changes; the caller deletes it
+    /// @throws OperatorException [Failure#MISMATCH] if no chain leads to the revision
     static StagedChanges fetch(
             RestoreSource archive,
             RestoreChain route,
@@ -41,7 +41,8 @@ record StagedChanges(
         }
         archive.log().requireOpenable(route.segments());
         listener.begun(
-                "fetching %d segments".formatted(route.segments().size()), route.segmentBytes());
+                "fetching %s".formatted(Text.count(route.segments().size(), "segment")),
+                route.segmentBytes());
         var from = route.base().manifest().revision();
         RestoreSource left;
         OperatorException refusal;
@@ -71,7 +72,7 @@ record StagedChanges(
         Files.deleteIfExists(file);
         scratch.require(other.rawBytes());
         listener.note(
-                "%s; another way is taken, from backup %s"
+                "warning: %s; falling back to backup %s"
                         .formatted(refusal.problem(), other.base().id()));
         return fetch(left, other, file, scratch, listener);
     }
@@ -80,7 +81,8 @@ record StagedChanges(
         return spool.isPresent() ? spool.get() : EventSource.NONE;
     }
 
-    /// Footers tell what members answered, unless they are encrypted.
+    /// Reads the samples from the segment footers, or from the cursor if the segments are
+    /// encrypted.
     private static List<HashKvSample> marks(RestoreChain route, LogCursor cursor) {
         return route.segments().stream().anyMatch(entry -> entry.segment().seal().isPresent())
                 ? cursor.marks()

@@ -19,10 +19,9 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/// Snapshot and changes of one restore, brought onto this machine and checked. Closing it removes
-/// them.
+/// The snapshot and changes of one restore, downloaded and checked. Closing removes the files.
 public final class StagedInputs implements AutoCloseable {
-    /// For a lease that was granted and gone before anybody could ask how long it was to last.
+    /// The TTL for a lease that ended before the archiver could query it.
     private static final long LEASE_SECONDS_ASSUMED = 3600;
 
     private final Path baseFile;
@@ -35,8 +34,8 @@ public final class StagedInputs implements AutoCloseable {
         this.eventFile = eventFile;
     }
 
-    /// @param scratch with room for all that is fetched, unpacked
-    /// @throws dev.quorate.OperatorException when what the store gives is not what was stored
+    /// @param scratch must have room for the uncompressed inputs
+    /// @throws dev.quorate.OperatorException if the downloaded data is corrupt
     public static StagedInputs fetch(
             RestoreSource archive,
             RestoreChain route,
@@ -45,7 +44,7 @@ public final class StagedInputs implements AutoCloseable {
             throws IOException, InterruptedException {
         var materials = new StagedInputs(scratch.file(), scratch.file());
         try {
-            materials.bring(archive, route, scratch, listener);
+            materials.download(archive, route, scratch, listener);
             return materials;
         } catch (Throwable failed) {
             materials.close();
@@ -53,8 +52,8 @@ public final class StagedInputs implements AutoCloseable {
         }
     }
 
-    /// The changes come first: they decide which snapshot is needed.
-    private void bring(
+    /// Fetches the changes first, because they determine which snapshot is needed.
+    private void download(
             RestoreSource archive,
             RestoreChain route,
             ScratchDirectory scratch,
@@ -74,9 +73,9 @@ public final class StagedInputs implements AutoCloseable {
             Files.deleteIfExists(eventFile);
             scratch.require(other.get().rawBytes());
             listener.note(
-                    "%s; another way is taken, from backup %s"
+                    "warning: %s; falling back to backup %s"
                             .formatted(damaged.problem(), other.get().base().id()));
-            bring(left, other.get(), scratch, listener);
+            download(left, other.get(), scratch, listener);
             return;
         }
         base = SnapshotFile.open(baseFile);
@@ -89,7 +88,7 @@ public final class StagedInputs implements AutoCloseable {
         return changes;
     }
 
-    /// The way that was taken: another than the chosen one where parts of that proved damaged.
+    /// Returns the chain that was used, which differs from the plan if an object was corrupt.
     public RestoreChain route() {
         return changes().route();
     }
@@ -101,13 +100,12 @@ public final class StagedInputs implements AutoCloseable {
         return base;
     }
 
-    /// What the archive knows of leases.
     ArchivedLeases leases() {
         return changes().leases();
     }
 
-    /// The store at the wanted revision, history and all, with a record for each lease, and without
-    /// the alarms of the source.
+    /// Returns the keyspace at the target revision, with its history and leases and without the
+    /// source's alarms.
     public Rebuild rebuild() {
         return Rebuild.from(base())
                 .events(changes().events())
@@ -116,7 +114,7 @@ public final class StagedInputs implements AutoCloseable {
                 .withoutAlarms();
     }
 
-    /// What members of the source answered to HashKV along the way, by revision.
+    /// Returns the HashKV samples up to the target, by revision.
     NavigableMap<Long, List<HashKvSample>> marks() {
         return changes().marks().stream()
                 .filter(mark -> mark.revision() <= route().revision())

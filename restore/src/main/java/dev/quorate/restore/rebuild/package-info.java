@@ -1,5 +1,4 @@
-/// Makes the snapshot file of any revision that is kept: from a snapshot and what is archived
-/// behind it.
+/// Rebuilds the snapshot file for any revision from a backup and the archived changes.
 @NullMarked
 package dev.quorate.restore.rebuild;
 

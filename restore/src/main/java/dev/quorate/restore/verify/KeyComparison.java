@@ -15,14 +15,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// Whether a member serves every key as the file has it that its data was made from.
+/// Compares every key that a member serves with the snapshot file that it was restored from.
 @FunctionalInterface
 public interface KeyComparison {
-    /// @return how they differ; empty when they do not
+    /// @return a description of the differences; empty if there are none
     Optional<String> of(Cluster cluster, Endpoint member, RebuildResult rebuilt)
             throws EtcdException, IOException, InterruptedException;
 
-    /// As a client of it.
+    /// Returns a comparison that reads the keys with an etcd client.
     static KeyComparison served(Duration deadline) {
         return (cluster, member, rebuilt) -> {
             var tls = Cluster.tls(cluster.pki());

@@ -9,14 +9,13 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/// How many keys clients read from a cluster.
+/// Counts the keys that a cluster serves at a revision.
 @FunctionalInterface
 public interface KeyCount {
-    /// @param revision at which they are counted
     long of(Cluster cluster, List<Endpoint> members, long revision)
             throws EtcdException, IOException, InterruptedException;
 
-    /// As a client of it.
+    /// Returns a count that uses an etcd client.
     static KeyCount served(Duration deadline) {
         return (cluster, members, revision) -> {
             try (var keyValues = KeyValueClient.of(members, Cluster.tls(cluster.pki()), deadline)) {

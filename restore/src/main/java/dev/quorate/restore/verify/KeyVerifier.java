@@ -16,11 +16,11 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// Reads every key back from a restored cluster and compares it with what is kept: key, value,
-/// revisions, version and lease.
+/// Reads every key from a restored cluster and compares its value, revisions, version and lease
+/// with the backup.
 ///
-/// The two come in different orders, so what is compared first is a sum of a hash of each; only
-/// when that differs are keys looked at one by one, to name some.
+/// The two sides are ordered differently, so it compares sums of per-key hashes. Only on a mismatch
+/// does it check individual keys, to name a few.
 public final class KeyVerifier {
     private static final int NAMED_MAX = 5;
     private static final int HASH_LONGS = 4;
@@ -29,7 +29,7 @@ public final class KeyVerifier {
     private final Served served;
     private final long revision;
 
-    /// The restored cluster, as [KeyValueClient] has it.
+    /// The operations of [KeyValueClient] that are used on the restored cluster.
     interface Served {
         Optional<Held> find(byte[] key) throws EtcdException, InterruptedException;
 
@@ -37,7 +37,7 @@ public final class KeyVerifier {
                 throws EtcdException, InterruptedException;
     }
 
-    /// @param revision at which the cluster serves what was restored
+    /// @param revision the revision at which the cluster serves the restored data
     KeyVerifier(BackupKeys kept, Served served, long revision) {
         this.kept = kept;
         this.served = served;
@@ -63,9 +63,11 @@ public final class KeyVerifier {
                 revision);
     }
 
-    /// @param keys that were read back
-    /// @param problem how many there are, when anything differs; empty when nothing does
-    /// @param differing the names of some that differ
+    /// The result of a comparison.
+    ///
+    /// @param keys the number of keys read
+    /// @param problem a summary without key names; empty if all keys match
+    /// @param differing the names of a few keys that differ
     public record Comparison(long keys, Optional<String> problem, String differing) {}
 
     public Comparison compare() throws IOException, InterruptedException, EtcdException {
@@ -78,7 +80,7 @@ public final class KeyVerifier {
                 : new Comparison(
                         found.keys,
                         Optional.of(
-                                "%d keys are served and %d are kept, and they differ"
+                                "keys differ (%d in the cluster, %d in the backup)"
                                         .formatted(found.keys, wanted.keys)),
                         differing());
     }
@@ -100,7 +102,9 @@ public final class KeyVerifier {
                 names.add(KeyText.of(key.key()));
             }
         });
-        return names.isEmpty() ? "there are keys that nobody kept" : String.join(", ", names);
+        return names.isEmpty()
+                ? "the cluster has keys that are not in the backup"
+                : String.join(", ", names);
     }
 
     private boolean served(BackupKey key) throws InterruptedException {
@@ -117,8 +121,8 @@ public final class KeyVerifier {
         }
     }
 
-    /// Adds up without regard to order. Each part is added for itself, so that a key more and
-    /// another less do not cancel out.
+    /// An order-independent sum of hashes. The words are added separately, so that an extra key and
+    /// a missing key do not cancel out.
     private static final class Sum {
         private final long[] parts = new long[HASH_LONGS];
         private final MessageDigest sha256 = Sha256.newDigest();

@@ -1,15 +1,15 @@
 package dev.quorate.restore.verify;
 
-/// What was found true of a restored cluster.
+/// The verified state of a restored cluster.
 ///
-/// @param revision at which all members were compared: the first that the cluster served, or a
-///   later one where that was compacted before the proof
-/// @param compactRevision the same on all members; -1 when nothing was ever compacted
+/// @param revision the revision at which the members were compared: the first one served, or a
+///   later one if that was already compacted
+/// @param compactRevision equal on all members; -1 if never compacted
 /// @param hashKv equal on all members at that revision
-/// @param keys at that revision
-/// @param clusterId etcd's id, the same on all members and unlike that of the source
-/// @param asFile whether they have what the file holds; otherwise its history was compacted before
-///   the proof, and they were only compared with each other
+/// @param keys the number of keys at that revision
+/// @param clusterId equal on all members and different from the source's
+/// @param asFile whether the members were compared with the snapshot file; after a compaction they
+///   can be compared only with each other
 public record RestoreVerification(
         long revision,
         long compactRevision,

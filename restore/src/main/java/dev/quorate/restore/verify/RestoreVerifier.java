@@ -3,6 +3,7 @@ package dev.quorate.restore.verify;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.snapshot.rebuild.RebuildResult;
 import dev.quorate.manager.control.Cluster;
@@ -20,21 +21,20 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Compares a restored cluster with the file that its members were made from: one cluster id, the
-/// wanted number of voters, on all of them the HashKV that the file itself gives at the first
-/// served revision, and the same number of keys.
+/// Verifies a restored cluster against the snapshot file: one new cluster ID, the expected number
+/// of voters, the file's HashKV on every member at the first served revision, and the same number
+/// of keys.
 ///
-/// Where an earlier run was interrupted before the proof, clients may have used the cluster since.
-/// When its history was compacted, nobody can tell any more that it was what the file holds: then
-/// its members are compared with each other.
+/// If an earlier run was interrupted before verification, clients may have verifyAfterCompaction
+/// the cluster since. After a compaction the members can be compared only with each other.
 ///
-/// What it finds wrong is told without the hashes: records of drills keep it in the clear, also
-/// where backups are encrypted.
+/// Errors omit the hashes, because drill records store them unencrypted even if the backups are
+/// encrypted.
 ///
-/// @param sourceClusterId etcd's id of the source, 16 hexadecimal digits
+/// @param sourceClusterId the ID of the source cluster, as 16 hexadecimal digits
 public record RestoreVerifier(
         String sourceClusterId, RebuildResult rebuilt, KeyCount count, KeyComparison comparison) {
-    /// HashKV reads the whole database (research: 4 GB, 3.3 s).
+    /// HashKV reads the whole database (measured: 3.3s for 4 GB).
     private static final Duration HASH_DEADLINE = Duration.ofMinutes(5);
 
     private static final Duration READ_DEADLINE = Duration.ofSeconds(60);
@@ -51,37 +51,39 @@ public record RestoreVerifier(
         return rebuilt.report();
     }
 
-    /// @throws OperatorException [Failure#MISMATCH] when anything differs
+    /// @throws OperatorException [Failure#MISMATCH] if anything differs
     public RestoreVerification prove(Cluster cluster) throws IOException, InterruptedException {
         var view = cluster.observe(Duration.ofSeconds(5));
         var clusterId =
                 view.membership()
                         .orElseThrow(() ->
                                 unanswered(
-                                        "no member of %s answers".formatted(cluster.name()), null))
+                                        "cannot verify cluster %s: no member responds"
+                                                .formatted(cluster.name()),
+                                        null))
                         .clusterId();
         var members = view.voters();
         check(
                 members.size() == cluster.spec().members(),
                 cluster,
-                "it has %d voters, %d are wanted"
-                        .formatted(members.size(), cluster.spec().members()));
+                "found %s, expected %d"
+                        .formatted(Text.count(members.size(), "voter"), cluster.spec().members()));
         check(
                 !"%016x".formatted(clusterId).equals(sourceClusterId),
                 cluster,
-                "its cluster id %016x is that of the source".formatted(clusterId));
+                "its cluster ID %016x is the same as the source's".formatted(clusterId));
         try {
             var samples = samples(cluster, members);
             if (samples.isEmpty()) {
-                return used(cluster, members, clusterId);
+                return verifyAfterCompaction(cluster, members, clusterId);
             }
             compare(cluster, samples);
             var keys = keys(cluster, members, file().revision());
             check(
                     keys == file().keys(),
                     cluster,
-                    "it has %d keys at revision %d, the file has %d"
-                            .formatted(keys, file().revision(), file().keys()));
+                    "found %s at revision %d, expected %d"
+                            .formatted(Text.count(keys, "key"), file().revision(), file().keys()));
             compareKeys(cluster, members, samples);
             return new RestoreVerification(
                     file().revision(),
@@ -96,10 +98,10 @@ public record RestoreVerifier(
                 throw AccessDenied.of(
                         cluster.name(),
                         String.valueOf(unanswered.getMessage()),
-                        "The restored cluster runs, unproven.");
+                        "The restored cluster is running but not verified.");
             }
             throw unanswered(
-                    "a member of %s did not answer: %s"
+                    "cannot verify cluster %s: a member did not respond: %s"
                             .formatted(cluster.name(), unanswered.getMessage()),
                     unanswered);
         }
@@ -110,16 +112,15 @@ public record RestoreVerifier(
                 Failure.CLUSTER_UNREACHABLE,
                 ErrorCode.ETCD_TIMEOUT,
                 problem,
-                "The restored cluster runs, unproven.",
-                "run the same command again: it goes on with the proof",
+                "The restored cluster is running but not verified.",
+                "run the same command again to resume verification",
                 cause);
     }
 
-    /// What the members have at the revision of the file; empty when history was compacted beyond
-    /// it.
+    /// Returns each member's hash at the file's revision; empty if that revision is compacted.
     private List<MemberHash> samples(Cluster cluster, List<MemberView> members)
             throws EtcdException, IOException, InterruptedException {
-        // Older etcd gives no hash at the revision that it was compacted at.
+        // Older etcd versions return no hash at the compaction revision.
         boolean newest =
                 file().revision() == file().compactRevision()
                         && !cluster.spec().version().hashesAtCompactRevision();
@@ -150,14 +151,15 @@ public record RestoreVerifier(
         return Observer.endpoint(member.host().orElseThrow().host());
     }
 
-    private RestoreVerification used(Cluster cluster, List<MemberView> members, long clusterId)
+    private RestoreVerification verifyAfterCompaction(
+            Cluster cluster, List<MemberView> members, long clusterId)
             throws EtcdException, IOException, InterruptedException {
         var first = hash(cluster, members.getFirst(), 0);
         check(
                 first.revision() >= file().revision()
                         && first.compactRevision() > file().compactRevision(),
                 cluster,
-                "it is at revision %d, compacted at %d; the file at %d, compacted at %d"
+                "the cluster is at revision %d (compacted at %d), the snapshot at %d (compacted at %d)"
                         .formatted(
                                 first.revision(),
                                 first.compactRevision(),
@@ -176,13 +178,13 @@ public record RestoreVerifier(
                 false);
     }
 
-    /// At the revision of a compaction some versions give no hash, or another one.
+    /// Skips the compaction revision, at which some versions return no hash or a different one.
     private static void requireSame(Cluster cluster, MemberHash first, MemberView member)
             throws EtcdException, IOException, InterruptedException {
         if (first.revision() == first.compactRevision()) {
             return;
         }
-        // After it, this member has all that the first one had.
+        // This linearizable read makes the member catch up with the first one.
         cluster.etcd().members(endpoint(member), true, READ_DEADLINE);
         var other = hash(cluster, member, first.revision());
         if (other.compactRevision() == first.compactRevision() && other.hash() != first.hash()) {
@@ -195,15 +197,15 @@ public record RestoreVerifier(
                                     other.member(),
                                     cluster.name(),
                                     first.revision()),
-                    "The restored cluster runs, unproven.",
-                    "clients may have written to it: look at it before anything is given up:"
-                            + " quorate cluster status "
-                            + cluster.name());
+                    "The restored cluster is running but not verified.",
+                    "quorate cluster status %s  # clients may have written data; check before you destroy it"
+                            .formatted(cluster.name()));
         }
     }
 
-    /// A lease that runs out moves the revision of members that can only be asked for their newest:
-    /// then they are compared among themselves, and [#compareKeys] holds them against the file.
+    /// Compares the hashes. An expiring lease advances members that can hash only their latest
+    /// revision. Such members are compared with each other here, and with the file in
+    /// [#compareKeys].
     private void compare(Cluster cluster, List<MemberHash> samples) {
         var first = samples.getFirst();
         check(
@@ -219,17 +221,17 @@ public record RestoreVerifier(
             check(
                     sample.compactRevision() == file().compactRevision(),
                     cluster,
-                    "a member is compacted at %d, the file at %d"
+                    "a member is compacted at revision %d, expected %d"
                             .formatted(sample.compactRevision(), file().compactRevision()));
             check(
                     sample.revision() != file().revision() || sample.hash() == file().hashKv(),
                     cluster,
-                    "member %s has other data than the file at revision %d"
+                    "the data of member %s differs from the snapshot at revision %d"
                             .formatted(sample.member(), sample.revision()));
         }
     }
 
-    /// @param samples one of each member, in their order
+    /// @param samples one per member, in the same order
     private void compareKeys(Cluster cluster, List<MemberView> members, List<MemberHash> samples)
             throws EtcdException, IOException, InterruptedException {
         for (int i = 0; i < members.size(); i++) {
@@ -238,7 +240,7 @@ public record RestoreVerifier(
                 check(
                         problem.isEmpty(),
                         cluster,
-                        "member %s has other keys than the file at revision %d: %s"
+                        "member %s differs from the snapshot at revision %d: %s"
                                 .formatted(
                                         samples.get(i).member(),
                                         file().revision(),
@@ -258,10 +260,11 @@ public record RestoreVerifier(
             throw new OperatorException(
                     Failure.MISMATCH,
                     ErrorCode.RESTORE_VERIFICATION_FAILED,
-                    "the restored cluster %s is not what was kept: %s"
+                    "restored cluster %s does not match the backup: %s"
                             .formatted(cluster.name(), otherwise),
-                    "The backup is unchanged; do not let clients use the restored cluster.",
-                    "end it and choose another backup: quorate cluster destroy " + cluster.name());
+                    "The backup is unchanged. Do not let clients use the restored cluster.",
+                    "quorate cluster destroy %s  # then restore another backup"
+                            .formatted(cluster.name()));
         }
     }
 }

@@ -17,8 +17,8 @@ class DrillRedactionTest {
             new RestoreTarget.BeforeDelete(
                     "config/db".getBytes(StandardCharsets.UTF_8), Optional.empty());
 
-    private final List<String> told = new ArrayList<>();
-    private final TransferListener person =
+    private final List<String> notes = new ArrayList<>();
+    private final TransferListener listener =
             new TransferListener() {
                 @Override
                 public void begun(String what, long bytes) {}
@@ -28,30 +28,30 @@ class DrillRedactionTest {
 
                 @Override
                 public void note(String line) {
-                    told.add(line);
+                    notes.add(line);
                 }
             };
 
     @Test
-    void ofEncryptedBackupsNoKeyAndNoHashIsKept() {
-        var discretion = new DrillRedaction(true);
+    void omitsKeysAndHashesForEncryptedBackups() {
+        var redaction = new DrillRedaction(true);
 
-        assertThat(discretion.target(DELETED)).isEqualTo("before-delete");
-        assertThat(discretion.target(new RestoreTarget.Revision(41))).isEqualTo("41");
-        assertThat(discretion.hashKv(42)).isZero();
-        assertThat(discretion.problem("2 keys differ", "config/db", person))
+        assertThat(redaction.target(DELETED)).isEqualTo("before-delete");
+        assertThat(redaction.target(new RestoreTarget.Revision(41))).isEqualTo("41");
+        assertThat(redaction.hashKv(42)).isZero();
+        assertThat(redaction.problem("2 keys differ", "config/db", listener))
                 .isEqualTo("2 keys differ");
-        assertThat(told).containsExactly("2 keys differ: config/db");
+        assertThat(notes).containsExactly("2 keys differ: config/db");
     }
 
     @Test
-    void ofOthersAllIsKept() {
-        var discretion = new DrillRedaction(false);
+    void recordsEverythingForUnencryptedBackups() {
+        var redaction = new DrillRedaction(false);
 
-        assertThat(discretion.target(DELETED)).isEqualTo("config/db");
-        assertThat(discretion.hashKv(42)).isEqualTo(42);
-        assertThat(discretion.problem("2 keys differ", "config/db", person))
+        assertThat(redaction.target(DELETED)).isEqualTo("config/db");
+        assertThat(redaction.hashKv(42)).isEqualTo(42);
+        assertThat(redaction.problem("2 keys differ", "config/db", listener))
                 .isEqualTo("2 keys differ: config/db");
-        assertThat(told).isEmpty();
+        assertThat(notes).isEmpty();
     }
 }

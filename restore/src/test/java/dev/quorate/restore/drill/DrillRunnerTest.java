@@ -40,7 +40,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 
-/// Drills that do not come as far as to serve anything.
+/// Tests drills that fail before any member starts.
 class DrillRunnerTest {
     private static final InstantSource CLOCK = InstantSource.system();
     private static final int MEMBERS = 3;
@@ -76,7 +76,7 @@ class DrillRunnerTest {
         return new RestoreSource(shelf.backups(), shelf.log(), shelf.log().catalogue());
     }
 
-    private DrillRecord hold(RestorePlan plan) throws IOException, InterruptedException {
+    private DrillRecord runDrill(RestorePlan plan) throws IOException, InterruptedException {
         var digests = new HashMap<EtcdBinary, Sha256>();
         for (var binary : EtcdBinary.values()) {
             digests.put(binary, new Sha256("0".repeat(64)));
@@ -98,38 +98,39 @@ class DrillRunnerTest {
     }
 
     @Test
-    void needsRoomForWhatIsFetchedAndRebuiltAndForEveryMemberWithItsLog() throws IOException {
+    void requiresSpaceForInputsSnapshotAndEveryMember() throws IOException {
         var plan = plan(shelf.tooLarge(50));
         long fetched = plan.choice().route().rawBytes();
         long rebuilt = new SnapshotRebuilder(archive(), plan, CLOCK).bytesMax();
 
         assertThatExceptionOfType(OperatorException.class)
-                .isThrownBy(() -> hold(plan))
+                .isThrownBy(() -> runDrill(plan))
                 .withMessageContaining(
                         "%d are needed"
                                 .formatted(fetched + rebuilt + MEMBERS * (rebuilt + 128_000_000L)));
     }
 
-    /// The shelf has a manifest, and no data.
+    /// The fixture stores a manifest without its data.
     @Test
-    void aBackupThatIsDamagedFailsTheDrill() throws Exception {
-        var drill = hold(plan(shelf.base(50)));
+    void corruptBackupFailsDrill() throws Exception {
+        var drill = runDrill(plan(shelf.base(50)));
 
         assertThat(drill.passed()).isFalse();
-        assertThat(drill.problem().orElseThrow()).contains("cannot be restored", "is damaged");
+        assertThat(drill.problem().orElseThrow())
+                .contains("cannot restore the backup", "is damaged");
         assertThat(damage)
                 .extracting(OperatorException::code)
                 .containsExactly(ErrorCode.BACKUP_DAMAGED);
     }
 
     @Test
-    void makesNothingInAHomeThatIsNotItsOwn() throws IOException {
+    void doesNotWriteToStateDirectoryOfNewerFormat() throws IOException {
         var home = Files.createDirectory(root.resolve("home"));
         Files.writeString(home.resolve("home.json"), "{\"format\": 99, \"managerUid\": \"x\"}");
         var plan = plan(shelf.tooLarge(50));
 
         assertThatExceptionOfType(OperatorException.class)
-                .isThrownBy(() -> hold(plan))
+                .isThrownBy(() -> runDrill(plan))
                 .satisfies(refusal ->
                         assertThat(refusal.code()).isEqualTo(ErrorCode.STATE_DIR_TOO_NEW));
         assertThat(home.resolve("drills")).doesNotExist();

@@ -21,7 +21,7 @@ import java.util.Map;
 
 class EtcdutlRestoreTest {
     @Test
-    void aFailureIsToldWithTheNameOfTheToolAndWhatItSaid(@TempDir Path directory) throws Exception {
+    void reportsToolNameAndOutputOnFailure(@TempDir Path directory) throws Exception {
         var tool = directory.resolve("etcdutl");
         Files.writeString(tool, "#!/bin/sh\necho the snapshot is torn\nexit 1\n");
         Files.setPosixFilePermissions(tool, PosixFilePermissions.fromString("rwx------"));
@@ -45,6 +45,6 @@ class EtcdutlRestoreTest {
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> restore.prepare("c-1", peers, "run-1", directory.resolve("data")))
                 .withMessageContaining(
-                        "etcdutl could not write the data of c-1: the snapshot is torn");
+                        "etcdutl failed to create the data directory of c-1: the snapshot is torn");
     }
 }

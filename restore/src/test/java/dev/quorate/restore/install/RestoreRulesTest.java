@@ -24,7 +24,7 @@ class RestoreRulesTest {
 
     @ParameterizedTest
     @CsvSource({"3.4.23,3.6.16", "3.5.35,3.4.23", "3.7.3,3.6.16", "3.4.23,3.7.3"})
-    void refusesToJumpOrToGoBack(String taken, String target) {
+    void refusesDowngradeOrSkippedMinorVersion(String taken, String target) {
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> VersionCompatibility.check(etcd(taken), etcd(target)))
                 .satisfies(refusal -> assertThat(refusal.remedy()).contains(taken));

@@ -21,11 +21,11 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// What somebody else does while a person is asked.
+/// Tests concurrent changes between the comparison and the write.
 class KeyRestorerTest {
     @TempDir private Path root;
 
-    private record Living(Map<ByteBuffer, Held> keys) implements KeyRestorer.Live {
+    private record FakeCluster(Map<ByteBuffer, Held> keys) implements KeyRestorer.Live {
         void put(byte[] key, byte[] value) {
             keys.put(ByteBuffer.wrap(key), new Held(key, value, 7, 7, 1, 0));
         }
@@ -43,12 +43,12 @@ class KeyRestorerTest {
     }
 
     @Test
-    void whatIsDeletedMeanwhileStaysDeleted() throws Exception {
+    void doesNotRecreateKeyDeletedAfterComparison() throws Exception {
         var source = new SmallEtcd(new Random(1));
         for (int i = 0; i < 20; i++) {
             source.write(Instant.EPOCH, "value " + i);
         }
-        var living = new Living(new ConcurrentHashMap<>());
+        var living = new FakeCluster(new ConcurrentHashMap<>());
         try (var base = SnapshotFile.open(Files.write(root.resolve("db"), source.snapshot()))) {
             var kept = new BackupKeys(Rebuild.from(base), KeyScope.all());
             kept.forEach(key -> living.put(key.key(), key.value()));

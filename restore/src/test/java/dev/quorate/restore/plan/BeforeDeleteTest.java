@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// Which revision is the one before the last deletion of a key.
+/// Tests finding the revision before the last deletion of a key.
 class BeforeDeleteTest {
     private static final LineageId OTHER = new LineageId("00000000000000c1-bb");
 
@@ -64,7 +64,7 @@ class BeforeDeleteTest {
     }
 
     @Test
-    void looksIntoTheSnapshotsForWhatTheLogDoesNotHave() throws Exception {
+    void searchesSnapshotsForDeletionsMissingFromArchive() throws Exception {
         shelf.archived();
         shelf.base(70);
         var asked = new StringBuilder();
@@ -89,7 +89,7 @@ class BeforeDeleteTest {
                 until.map(at -> new RestoreTarget.Time(at, at.toString())));
     }
 
-    /// With a gap as in [Shelf#withAGap], in which the log has an earlier deletion.
+    /// Uses the gap of [Shelf#withAGap], with an earlier deletion in the archive.
     private Resolution beforeLastDeletion(Optional<Instant> until, Life... lives) throws Exception {
         shelf.deletes(15, "config");
         shelf.withAGap();
@@ -97,16 +97,16 @@ class BeforeDeleteTest {
                 .choose(beforeDelete(until));
     }
 
-    /// While nobody archived, the key was deleted once more.
+    /// The key was deleted again while the archiver was down.
     @Test
-    void aLaterDeletionInASnapshotWithinTheLogCountsBeforeAnEarlierOneInTheLog() throws Exception {
+    void prefersLaterDeletionInSnapshotToEarlierOneInArchive() throws Exception {
         var outcome = beforeLastDeletion(Optional.empty(), new Life(16, OptionalLong.of(38)));
 
         assertThat(outcome.orThrow().revision()).isEqualTo(37);
     }
 
     @Test
-    void neverTakesAnEarlierDeletionWhereTheLastMayLieInAGap() throws Exception {
+    void refusesWhenGapMayHideLaterDeletion() throws Exception {
         var refused = (Unreachable) beforeLastDeletion(Optional.empty());
 
         assertThat(refused.code()).isEqualTo(ErrorCode.TARGET_IN_GAP);
@@ -116,29 +116,29 @@ class BeforeDeleteTest {
     }
 
     @Test
-    void aKeyThatOutlivedAGapWasNotDeletedInIt() throws Exception {
+    void searchesPastGapIfKeyExistedThroughout() throws Exception {
         var outcome = beforeLastDeletion(Optional.empty(), new Life(16, OptionalLong.empty()));
 
         assertThat(outcome.orThrow().revision()).isEqualTo(14);
     }
 
     @Test
-    void aKeyThatWasPutAnewInAGapMayHaveBeenDeletedInIt() throws Exception {
+    void refusesWhenKeyWasRecreatedInGap() throws Exception {
         var outcome = beforeLastDeletion(Optional.empty(), new Life(25, OptionalLong.empty()));
 
         assertThat(outcome).isInstanceOf(Unreachable.class);
     }
 
     @Test
-    void aGapAfterTheTimeThatIsAskedForDoesNotMatter() throws Exception {
+    void ignoresGapAfterTimeLimit() throws Exception {
         var outcome = beforeLastDeletion(Optional.of(Shelf.received(19)));
 
         assertThat(outcome.orThrow().revision()).isEqualTo(14);
     }
 
-    /// An archiver that was away receives hours of changes at once.
+    /// After an outage, the archiver receives hours of changes at once.
     @Test
-    void noEarlierDeletionStandsForOneThatMayHaveBeenMadeByATime() throws Exception {
+    void refusesWhenDeletionMayBeOnEitherSideOfTimeLimit() throws Exception {
         shelf.deletes(15, "config");
         shelf.deletes(33, "config");
         shelf.archived();
@@ -152,9 +152,9 @@ class BeforeDeleteTest {
         assertThat(earlier.orThrow().revision()).isEqualTo(14);
     }
 
-    /// A snapshot has no times but its own.
+    /// A snapshot does not record when its revisions were committed.
     @Test
-    void refusesToGuessWhetherADeletionWasMadeByATime() throws Exception {
+    void refusesWhenSnapshotCannotDateDeletion() throws Exception {
         shelf.base(10);
         shelf.base(40);
         var chooser =
@@ -174,9 +174,9 @@ class BeforeDeleteTest {
         assertThat(((Unreachable) earlier).problem()).contains("revision 30");
     }
 
-    /// The later lineage was compacted before anything of it was kept.
+    /// The later lineage was compacted before its first backup.
     @Test
-    void aDeletionInAnEarlierLineageIsTheLastOnlyWhereTheLaterOneHidesNone() throws Exception {
+    void usesEarlierLineageOnlyIfLaterOneCannotHideDeletion() throws Exception {
         shelf.deletes(33, "config");
         shelf.archived();
         shelf.base(OTHER, 65, 62);
@@ -210,7 +210,7 @@ class BeforeDeleteTest {
     }
 
     @Test
-    void aLineageOfWhichNothingIsRestoredUnaskedMayHideTheLastDeletion() throws Exception {
+    void refusesWhenUnusableLineageMayHideDeletion() throws Exception {
         shelf.deletes(33, "config");
         shelf.archived();
         shelf.suspectBase(OTHER, 65);
@@ -221,7 +221,7 @@ class BeforeDeleteTest {
     }
 
     @Test
-    void saysWhereALaterDeletionWouldNotBeKnownYet() throws Exception {
+    void warnsThatUnarchivedRevisionsMayContainLaterDeletion() throws Exception {
         shelf.deletes(33, "config");
         shelf.archived();
 
@@ -235,7 +235,7 @@ class BeforeDeleteTest {
     }
 
     @Test
-    void saysThatNoSuchDeletionIsKept() throws Exception {
+    void reportsThatNoDeletionWasFound() throws Exception {
         shelf.archived();
 
         var refused = unreachable(beforeDelete(Optional.empty()));

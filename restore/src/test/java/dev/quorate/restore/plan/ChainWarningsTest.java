@@ -20,8 +20,7 @@ class ChainWarningsTest {
     }
 
     @Test
-    void aDamagedSegmentIsNoneOnceRetentionHasRemovedWhatWasAroundIt(@TempDir Path root)
-            throws Exception {
+    void ignoresCorruptSegmentInRangeRemovedByRetention(@TempDir Path root) throws Exception {
         try (var shelf = new Shelf(root)) {
             shelf.segment(1, 20);
             shelf.base(50);
@@ -30,29 +29,31 @@ class ChainWarningsTest {
             var bytes = Files.readAllBytes(file);
             Files.delete(file);
             Files.write(file, Arrays.copyOf(bytes, bytes.length / 2));
-            assertThat(caveats(shelf)).anyMatch(text -> text.startsWith("1 objects"));
+            assertThat(caveats(shelf))
+                    .anyMatch(text -> text.startsWith("1 archive object is unusable"));
 
             shelf.log()
                     .recordRemoved(
                             new Gap(Shelf.LINEAGE, 1, 30, Gap.RETENTION, Shelf.NOON), shelf.key);
 
-            assertThat(caveats(shelf)).noneMatch(text -> text.contains("cannot be used"));
+            assertThat(caveats(shelf)).noneMatch(text -> text.contains("unusable"));
         }
     }
 
-    /// As with etcd before 3.5: authentication may have been switched on since.
+    /// etcd before 3.5 does not report the auth revision, so authentication may have been enabled
+    /// since.
     @Test
-    void saysWhereNobodyKnowsWhetherUsersAndRolesWereChanged(@TempDir Path root) throws Exception {
+    void warnsWhenAuthChangesAreUnknown(@TempDir Path root) throws Exception {
         try (var shelf = new Shelf(root)) {
             shelf.base(10);
             shelf.segment(11, 20);
-            assertThat(caveats(shelf)).noneMatch(text -> text.contains("is not known"));
+            assertThat(caveats(shelf)).noneMatch(text -> text.contains("is unknown"));
 
             shelf.usersUntold();
             shelf.segment(21, 30);
 
             assertThat(caveats(shelf))
-                    .anySatisfy(text -> assertThat(text).contains("users", "is not known"));
+                    .anySatisfy(text -> assertThat(text).contains("Users", "is unknown"));
         }
     }
 }

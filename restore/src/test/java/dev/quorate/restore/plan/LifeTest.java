@@ -18,7 +18,7 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.zip.GZIPInputStream;
 
-/// What a snapshot of a real member, compacted at revision 92, still tells of keys.
+/// Tests key generations in a snapshot of a real member, compacted at revision 92.
 class LifeTest {
     @TempDir private Path directory;
     private Path file;
@@ -42,22 +42,22 @@ class LifeTest {
     }
 
     @Test
-    void aKeyThatIsThereHasBeenSinceItWasCreated() throws IOException {
+    void existingKeyStartsAtCreateRevision() throws IOException {
         assertThat(lives("stays")).containsExactly(new Life(91, OptionalLong.empty()));
     }
 
     @Test
-    void aDeletionAfterTheCompactionEndsALife() throws IOException {
+    void deletionAfterCompactionEndsGeneration() throws IOException {
         assertThat(lives("t/0")).containsExactly(new Life(96, OptionalLong.of(97)));
     }
 
     @Test
-    void ofADeletionAtTheCompactionOnlyTheEndIsLeft() throws IOException {
+    void deletionAtCompactionRevisionLeavesOnlyTombstone() throws IOException {
         assertThat(lives("gone")).containsExactly(new Life(92, OptionalLong.of(92)));
     }
 
     @Test
-    void nothingIsToldOfWhatWasCompacted() throws IOException {
+    void findsNothingForCompactedKey() throws IOException {
         assertThat(lives("k/003")).isEmpty();
     }
 }

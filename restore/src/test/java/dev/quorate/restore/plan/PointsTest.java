@@ -27,7 +27,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// Which revision a target means, and which way leads there.
+/// Tests resolving targets to revisions and restore chains.
 class PointsTest {
     private static final LineageId OTHER = new LineageId("00000000000000c1-bb");
 
@@ -67,8 +67,7 @@ class PointsTest {
         "51, 50, 1",
         "60, 50, 1"
     })
-    void goesOnFromTheNearestSnapshotBelow(long revision, long base, int segments)
-            throws Exception {
+    void startsFromNearestEarlierSnapshot(long revision, long base, int segments) throws Exception {
         shelf.archived();
 
         var route = chosen(new RestoreTarget.Revision(revision)).route();
@@ -79,19 +78,19 @@ class PointsTest {
     }
 
     @Test
-    void cutsARevisionOutOfALaterSnapshotWhereNoneBelowLeadsToIt() throws Exception {
+    void truncatesLaterSnapshotWhenNoEarlierOneReachesRevision() throws Exception {
         shelf.withAGap();
 
         var choice = chosen(new RestoreTarget.Revision(37));
 
         assertThat(choice.route().base().manifest().revision()).isEqualTo(40);
         assertThat(choice.route().truncates()).isTrue();
-        assertThat(choice.caveats()).anySatisfy(text -> assertThat(text).contains("cut out"));
+        assertThat(choice.caveats()).anySatisfy(text -> assertThat(text).contains("is truncated"));
     }
 
-    /// No manager has to remember anything for that.
+    /// This works without any local records.
     @Test
-    void whatComesBeforeAMissingSegmentIsOfferedAndNotTakenForTheLatest() throws Exception {
+    void refusesLatestAndSuggestsRevisionBeforeMissingSegment() throws Exception {
         shelf.base(10);
         shelf.segment(11, 20);
         shelf.segment(31, 40);
@@ -99,25 +98,26 @@ class PointsTest {
         var refusal = unreachable(new RestoreTarget.Latest()).exception();
 
         assertThat(refusal.failure().exitCode()).isEqualTo(13);
-        assertThat(refusal.problem()).contains("archived up to revision 40", "revision 20 at most");
+        assertThat(refusal.problem())
+                .contains("archived up to revision 40", "only up to revision 20");
         assertThat(refusal.remedy()).contains("--to-revision 20");
     }
 
-    /// Another way may lead there, and the fetch finds it.
+    /// The fetch may find another chain.
     @Test
-    void aDamagedSegmentKeepsNothingFromBeingChosen() throws Exception {
+    void corruptSegmentDoesNotPreventResolution() throws Exception {
         shelf.archived();
         shelf.rot(31);
 
         var choice = chosen(new RestoreTarget.Revision(35));
 
         assertThat(choice.lost().last()).isEqualTo(60);
-        assertThat(choice.lost().events()).as("that nobody can count").isEmpty();
+        assertThat(choice.lost().events()).as("events cannot be counted").isEmpty();
     }
 
-    /// A watch does not tell of them.
+    /// A watch does not report users and roles.
     @Test
-    void saysWhichUsersAndRolesComeBack() throws Exception {
+    void warnsAboutUsersAndRolesThatAreNotRestored() throws Exception {
         shelf.users(3);
         shelf.base(10);
         shelf.segment(11, 20);
@@ -125,15 +125,15 @@ class PointsTest {
         shelf.segment(21, 30);
 
         assertThat(chosen(new RestoreTarget.Revision(20)).caveats())
-                .anyMatch(text -> text.contains("come back as the snapshot has them"))
-                .noneMatch(text -> text.contains("do not come back"));
+                .anyMatch(text -> text.contains("are restored from the snapshot"))
+                .noneMatch(text -> text.contains("are not restored"));
         assertThat(chosen(new RestoreTarget.Revision(30)).caveats())
-                .anyMatch(text -> text.contains("Users or roles were changed after the snapshot"));
+                .anyMatch(text -> text.contains("Users or roles changed between the snapshot"));
     }
 
-    /// Whoever was revoked would have access again.
+    /// Otherwise revoked users would regain access.
     @Test
-    void prefersTheSnapshotWithTheLastChangeOfUsersToTheOneThatMoreIsProvenOf() throws Exception {
+    void prefersLatestAuthRevisionToHigherVerificationLevel() throws Exception {
         shelf.users(3);
         shelf.provenBase(10);
         shelf.users(4);
@@ -149,7 +149,7 @@ class PointsTest {
 
     @ParameterizedTest
     @CsvSource({"20, true", "21, false", "34, false", "35, true", "50, true", "51, false"})
-    void reachesExactlyWhatTheWindowShows(long revision, boolean reachable) throws Exception {
+    void resolvesExactlyTheRecoveryWindow(long revision, boolean reachable) throws Exception {
         shelf.withAGap();
 
         var outcome = shelf.chooser(Optional.empty()).choose(new RestoreTarget.Revision(revision));
@@ -158,7 +158,7 @@ class PointsTest {
     }
 
     @Test
-    void namesTheNearestPointsBesideAGap() throws Exception {
+    void suggestsNearestPointsAroundGap() throws Exception {
         shelf.withAGap();
 
         var refused = unreachable(new RestoreTarget.Revision(25));
@@ -171,9 +171,9 @@ class PointsTest {
                 .contains("--to-revision 20 (2026-01-01T12:03:20Z)", "--to-revision 35");
     }
 
-    /// Retention had no need of what came before 29, and what followed was deleted by somebody.
+    /// Retention removed the revisions before 29. The following ones were deleted outside Quorate.
     @Test
-    void aReasonForAGapIsNoneForWhatIsMissingBesideIt() throws Exception {
+    void doesNotApplyGapReasonToAdjacentMissingRevisions() throws Exception {
         shelf.withAGap();
         shelf.log().record(new Gap(Shelf.LINEAGE, 1, 28, Gap.RETENTION, Shelf.NOON), shelf.key);
 
@@ -184,7 +184,7 @@ class PointsTest {
     }
 
     @Test
-    void namesTheEndOfWhatIsKeptForWhatComesAfter() throws Exception {
+    void suggestsEndOfWindowForLaterRevision() throws Exception {
         shelf.archived();
 
         var refused = unreachable(new RestoreTarget.Revision(61));
@@ -195,7 +195,7 @@ class PointsTest {
     }
 
     @Test
-    void theNewestMomentIsTheEndOfTheLog() throws Exception {
+    void latestIsEndOfArchive() throws Exception {
         shelf.archived();
 
         var choice = chosen(new RestoreTarget.Latest());
@@ -206,7 +206,7 @@ class PointsTest {
     }
 
     @Test
-    void theNewestMomentWithoutALogIsTheNewestSnapshot() throws Exception {
+    void latestIsNewestSnapshotWithoutArchive() throws Exception {
         shelf.base(10);
         shelf.base(50);
 
@@ -217,7 +217,7 @@ class PointsTest {
     }
 
     @Test
-    void aSnapshotOfAClockThatRanAheadIsNotTheNewestMoment() throws Exception {
+    void latestIgnoresTimestampFromClockThatRanAhead() throws Exception {
         shelf.base(shelf.manifest(Shelf.LINEAGE, 10, -1, Shelf.received(9999)));
         shelf.base(Shelf.LINEAGE, 40, 35);
 
@@ -225,7 +225,7 @@ class PointsTest {
     }
 
     @Test
-    void aTimeIsTheLastRevisionThatHadBeenReceivedByThen() throws Exception {
+    void timeResolvesToLastRevisionReceivedByThen() throws Exception {
         shelf.archived();
 
         var choice = chosen(at(Shelf.received(33).plusSeconds(5)));
@@ -238,7 +238,7 @@ class PointsTest {
 
     @ParameterizedTest
     @CsvSource({"30, 30", "45, 45", "46, 46", "60, 60"})
-    void aTimeIsInclusiveAtTheBordersOfSegments(long received, long revision) throws Exception {
+    void timeIsInclusiveAtSegmentBoundaries(long received, long revision) throws Exception {
         shelf.archived();
         var later = shelf.chooser(Optional.of(new LiveRevision(60, true, Shelf.received(1000))));
 
@@ -248,20 +248,20 @@ class PointsTest {
     }
 
     @Test
-    void saysHowManyRevisionsMayHaveBeenMadeByThenToo() throws Exception {
+    void reportsRevisionsThatMayAlsoPrecedeTime() throws Exception {
         shelf.archived();
 
-        // Revision 34 was made between one second before it was received and then.
+        // Revision 34 was committed in the second before it was received.
         var choice = chosen(at(Shelf.received(34).minusMillis(500)));
 
         assertThat(choice.revision()).isEqualTo(33);
         assertThat(choice.explanation())
-                .anySatisfy(text -> assertThat(text).contains("1 revisions above may"));
+                .anySatisfy(text -> assertThat(text).contains("1 later revision may"));
     }
 
-    /// The archiver was away, and received late what the snapshot already has.
+    /// After an outage, the archiver received changes that the snapshot already contained.
     @Test
-    void aSnapshotTellsHowFarTheClusterHadComeBeforeItsChangesWereReceived() throws Exception {
+    void usesSnapshotToDateChangesThatWereArchivedLate() throws Exception {
         shelf.awaySince(Shelf.received(10));
         shelf.archived();
         shelf.base(shelf.manifest(Shelf.LINEAGE, 40, -1, Shelf.received(33)));
@@ -273,10 +273,10 @@ class PointsTest {
         assertThat(chosen(at(Shelf.received(32))).revision()).isEqualTo(32);
     }
 
-    /// It may be the very change that is to be undone.
+    /// A later change may be the one that the user wants to undo.
     @ParameterizedTest
     @ValueSource(longs = {40, 45, 55})
-    void aSnapshotOfAClockThatRanBehindTakesInNothingThatCameLater(long revision) throws Exception {
+    void snapshotFromSlowClockDoesNotIncludeLaterChanges(long revision) throws Exception {
         shelf.archived();
         shelf.base(shelf.manifest(Shelf.LINEAGE, revision, -1, Shelf.received(33)));
 
@@ -284,7 +284,7 @@ class PointsTest {
     }
 
     @Test
-    void aTimeWithinAGapHasNoAnswerButTwoNeighbours() throws Exception {
+    void refusesTimeInGapAndSuggestsBothNeighbors() throws Exception {
         shelf.withAGap();
 
         var refused = unreachable(at(Shelf.received(30)));
@@ -295,7 +295,7 @@ class PointsTest {
     }
 
     @Test
-    void aTimeAfterTheLastChangeNeedsSomebodyWhoKnowsThatNothingCameAfterIt() throws Exception {
+    void timeAfterLastChangeRequiresConfirmationFromCluster() throws Exception {
         shelf.archived();
         var time = Shelf.received(60).plusSeconds(100);
         var asked = time.plusSeconds(10);
@@ -315,7 +315,7 @@ class PointsTest {
     }
 
     @Test
-    void aTimeBetweenTwoSnapshotsOfOneRevisionIsThatRevision() throws Exception {
+    void timeBetweenSnapshotsOfSameRevisionResolvesToThatRevision() throws Exception {
         shelf.base(10);
         var later = shelf.manifest(Shelf.LINEAGE, 10, -1, Shelf.received(10).plusSeconds(3600));
         var first = shelf.holdings().usable().getFirst();
@@ -325,7 +325,7 @@ class PointsTest {
     }
 
     @Test
-    void aTimeBeforeTheFirstSnapshotIsOutside() throws Exception {
+    void timeBeforeFirstSnapshotIsOutsideWindow() throws Exception {
         shelf.archived();
 
         var refused = unreachable(at(Shelf.received(9)));
@@ -335,7 +335,7 @@ class PointsTest {
     }
 
     @Test
-    void takesTheLineageThatWasWrittenLastAndSaysSo() throws Exception {
+    void usesMostRecentLineageAndExplainsIt() throws Exception {
         shelf.archived();
         shelf.base(OTHER, 55, 50);
         shelf.segment(OTHER, 56, 80);
@@ -345,11 +345,11 @@ class PointsTest {
         assertThat(both.explanation().getFirst()).contains("2 lineages");
         var older = chosen(new RestoreTarget.Revision(45));
         assertThat(older.lineage()).isEqualTo(Shelf.LINEAGE);
-        assertThat(older.explanation().getFirst()).contains("not written last");
+        assertThat(older.explanation().getFirst()).contains("not the most recent");
     }
 
     @Test
-    void takesTheLineageThatIsNamed() throws Exception {
+    void usesSpecifiedLineage() throws Exception {
         shelf.archived();
         shelf.base(OTHER, 55, 50);
         shelf.segment(OTHER, 56, 80);
@@ -362,9 +362,9 @@ class PointsTest {
         assertThat(refused.problem()).contains("of lineage " + OTHER);
     }
 
-    /// The later one may have that number, too, some day.
+    /// The later lineage may eventually reach the same revision number.
     @Test
-    void namesTheLineageOfTheNearestPointsWhereThereAreSeveral() throws Exception {
+    void qualifiesNearestPointsWhenThereAreSeveralLineages() throws Exception {
         shelf.archived();
         shelf.base(OTHER, 65, 62);
         shelf.segment(OTHER, 66, 80);
@@ -378,7 +378,7 @@ class PointsTest {
     }
 
     @Test
-    void offersNothingOfAnotherLineageThanTheOneThatIsNamed() throws Exception {
+    void suggestsOnlyPointsOfSpecifiedLineage() throws Exception {
         shelf.archived();
         shelf.base(OTHER, 65, 62);
         shelf.segment(OTHER, 66, 80);
@@ -391,7 +391,7 @@ class PointsTest {
     }
 
     @Test
-    void namesTheLineageThatTheClusterWentOnWith() throws Exception {
+    void reportsLaterLineagesAsLost() throws Exception {
         shelf.archived();
         shelf.base(OTHER, 65, 62);
         shelf.segment(OTHER, 66, 80);
@@ -403,7 +403,7 @@ class PointsTest {
     }
 
     @Test
-    void countsWhatIsLostAgainstTheClusterWhereItAnswers() throws Exception {
+    void measuresLossAgainstRunningCluster() throws Exception {
         shelf.archived();
         var target = new RestoreTarget.Revision(40);
 
@@ -420,11 +420,13 @@ class PointsTest {
                         .choose(new RestoreTarget.Revision(60))
                         .orThrow()
                         .lost();
-        assertThat(withoutQuorum.live()).as("who is silent may have more").isFalse();
+        assertThat(withoutQuorum.live())
+                .as("unreachable members may have higher revisions")
+                .isFalse();
     }
 
     @Test
-    void namesTheSegmentThatCannotBeRead() throws Exception {
+    void reportsUnreadableSegment() throws Exception {
         shelf.archived();
         try (var files = Files.walk(shelf.directory())) {
             var segment =
@@ -447,7 +449,7 @@ class PointsTest {
     }
 
     @Test
-    void aTimeIsFoundHoweverCloseToItsBorders() throws Exception {
+    void resolvesTimesCloseToRevisionBoundaries() throws Exception {
         shelf.archived();
         for (long revision = 11; revision < 60; revision++) {
             for (var offset : new Duration[] {Duration.ZERO, Duration.ofSeconds(9)}) {

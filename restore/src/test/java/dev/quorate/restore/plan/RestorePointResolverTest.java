@@ -29,7 +29,7 @@ import java.util.Optional;
 
 class RestorePointResolverTest {
     private static final SigningKey OURS = SigningKey.create();
-    private static final SigningKey STRANGER = SigningKey.create();
+    private static final SigningKey FOREIGN = SigningKey.create();
     private static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
 
     private static Manifest manifest(int hour, List<String> suspicions) {
@@ -77,7 +77,7 @@ class RestorePointResolverTest {
                         LINEAGE,
                         manifest.stored(),
                         VerificationLevel.DAMAGED,
-                        Optional.of("the data is not what was stored"),
+                        Optional.of("checksum mismatch"),
                         "test",
                         manifest.takenAt());
         return new Backup(manifest, by(OURS), Optional.of(proof), false);
@@ -124,7 +124,7 @@ class RestorePointResolverTest {
     }
 
     @Test
-    void takesTheNewestBackup() throws Exception {
+    void selectsNewestBackup() throws Exception {
         var taken =
                 chosen(
                         among(
@@ -138,7 +138,7 @@ class RestorePointResolverTest {
     }
 
     @Test
-    void takesTheBackupThatIsNamedAlthoughThereIsANewerOne() throws Exception {
+    void selectsSpecifiedBackupOverNewerOne() throws Exception {
         var named = backup(1, by(OURS));
 
         var taken =
@@ -150,7 +150,7 @@ class RestorePointResolverTest {
     }
 
     @Test
-    void neverTakesADamagedBackupByItself() throws Exception {
+    void skipsCorruptBackup() throws Exception {
         var taken =
                 chosen(among(ours(), backup(1, by(OURS)), damaged(2)), new RestoreTarget.Latest());
 
@@ -158,7 +158,7 @@ class RestorePointResolverTest {
     }
 
     @Test
-    void findsAnotherWayToWhatATimeMeantWhereTheFirstProvedDamaged() throws Exception {
+    void resumesTimeTargetWithAnotherChainWhenFirstIsCorrupt() throws Exception {
         var time = new RestoreTarget.Time(Instant.EPOCH, "now-15m");
 
         var choice = among(ours(), damaged(2), backup(3, by(OURS))).again(time, LINEAGE, 200);
@@ -169,7 +169,7 @@ class RestorePointResolverTest {
     }
 
     @Test
-    void refusesADamagedBackupThatIsNamedAndOffersTheNewestGoodOne() throws Exception {
+    void refusesSpecifiedCorruptBackupAndSuggestsNewestUsableOne() throws Exception {
         var bad = damaged(2);
         var good = backup(1, by(OURS));
 
@@ -180,9 +180,9 @@ class RestorePointResolverTest {
         assertThat(refusal.remedy()).contains(good.id().toString());
     }
 
-    /// Whoever may write to the store can put something there.
+    /// Anyone with write access to the backup store can plant an object.
     @Test
-    void namesWhatLiesInThePlaceOfASegmentThatIsNeeded() throws Exception {
+    void reportsForeignObjectInPlaceOfRequiredSegment() throws Exception {
         var name = "%020d-%020d-00000000.qlog.zst".formatted(101, 102);
         var planted =
                 new Unusable(
@@ -206,10 +206,9 @@ class RestorePointResolverTest {
                 .isEqualTo(Failure.TARGET_UNREACHABLE);
     }
 
-    /// Nothing in what is left tells of it.
+    /// The remaining objects do not reveal the removal.
     @Test
-    void whatIsLeftWhenTheNewestBackupWasTakenAwayIsOfferedAndNotTakenForTheLatest()
-            throws Exception {
+    void refusesLatestAndSuggestsOlderBackupWhenNewestWasRemoved() throws Exception {
         var older = backup(1, by(OURS));
         var newest = backup(2, by(OURS));
         var highest = new HighWatermark(Optional.of(newest.id()), Optional.empty());
@@ -221,16 +220,20 @@ class RestorePointResolverTest {
                 among(ours(), highest, older, newest).choose(new RestoreTarget.Latest()).orThrow();
 
         assertThat(refusal.failure()).isEqualTo(Failure.MISMATCH);
-        assertThat(refusal.problem()).contains(newest.id().toString(), "set back");
+        assertThat(refusal.problem()).contains(newest.id().toString(), "rolled back");
         assertThat(refusal.remedy()).contains("--to-revision 100");
         assertThat(without.caveats())
                 .anySatisfy(text ->
-                        assertThat(text).contains(newest.id().toString(), "does not have it"));
-        assertThat(with.caveats()).noneMatch(text -> text.contains("does not have it"));
+                        assertThat(text)
+                                .contains(
+                                        newest.id().toString(),
+                                        "is missing from the backup store"));
+        assertThat(with.caveats())
+                .noneMatch(text -> text.contains("is missing from the backup store"));
     }
 
     @Test
-    void theLatestIsRefusedWhereArchivedChangesAreGoneThatNoSnapshotHas() throws Exception {
+    void refusesLatestWhenArchivedChangesAreMissing() throws Exception {
         var backup = backup(1, by(OURS));
         var latest = new RestoreTarget.Latest();
         var later = new LineageId("00000000000000c1-bb");
@@ -243,13 +246,13 @@ class RestorePointResolverTest {
     }
 
     @Test
-    void theLatestIsRefusedWhereTheDataOfTheNewestBackupIsGone() throws Exception {
+    void refusesLatestWhenDataOfNewestBackupIsMissing() throws Exception {
         var newest = new Backup(manifest(2, List.of()), by(OURS), List.of(), false, false);
 
         var refusal =
                 refusal(among(ours(), backup(1, by(OURS)), newest), new RestoreTarget.Latest());
 
-        assertThat(refusal.problem()).contains("backup %s is gone".formatted(newest.id()));
+        assertThat(refusal.problem()).contains("backup %s is missing".formatted(newest.id()));
         assertThat(refusal.remedy()).contains("--to-revision 100");
     }
 
@@ -258,9 +261,9 @@ class RestorePointResolverTest {
                 Optional.empty(), Optional.of(new HighWatermark.Archived(lineage, revision)));
     }
 
-    /// The store is a copy of it, and was not complete when it took its place.
+    /// The backup store was replaced by an incomplete copy.
     @Test
-    void saysThatTheStoreBeforeHadMore() throws Exception {
+    void warnsThatPreviousStoreHadLaterRevisions() throws Exception {
         var backup = backup(1, by(OURS));
         var revision = backup.manifest().revision();
 
@@ -281,12 +284,13 @@ class RestorePointResolverTest {
     }
 
     @Test
-    void saysThatLaterChangesHaveNotComeIntoTheStore() throws Exception {
+    void warnsAboutSegmentsThatAreNotUploaded() throws Exception {
         var latest = new RestoreTarget.Latest();
         var backup = backup(1, by(OURS));
 
         assertThat(among(ours(), HighWatermark.NONE, 2, backup).choose(latest).orThrow().caveats())
-                .anySatisfy(text -> assertThat(text).contains("2 segments", "quorate daemon run"));
+                .anySatisfy(text ->
+                        assertThat(text).contains("2 archive segments", "quorate daemon run"));
         assertThat(among(ours(), backup).choose(latest).orThrow().caveats())
                 .noneMatch(text -> text.contains("segments"));
 
@@ -294,7 +298,7 @@ class RestorePointResolverTest {
                 refusal(
                         among(ours(), HighWatermark.NONE, 2, backup),
                         new RestoreTarget.Revision(backup.manifest().revision() + 1));
-        assertThat(beyond.problem()).contains("2 segments");
+        assertThat(beyond.problem()).contains("2 archive segments");
         assertThat(beyond.remedy()).contains("quorate daemon run", "--to-revision");
     }
 
@@ -303,13 +307,13 @@ class RestorePointResolverTest {
                 manifest(hour, List.of("The revision fell.")), by(OURS), Optional.empty(), false);
     }
 
-    /// As is advised where the first backups were taken under an alarm. What somebody else put
-    /// beside them does not hide how far the cluster is.
+    /// Quorate suggests this when the first backups were taken during an alarm. A planted backup
+    /// must not hide the revision of the running cluster.
     @Test
-    void takesASuspectBackupThatIsNamedWhileTheClusterAnswers() throws Exception {
+    void selectsSpecifiedSuspectBackupWhileClusterIsRunning() throws Exception {
         var suspect = suspect(5);
         var other = manifest(new LineageId("00000000000000c2-bb"), 23, List.of());
-        var planted = new Backup(other, by(STRANGER), Optional.empty(), false);
+        var planted = new Backup(other, by(FOREIGN), Optional.empty(), false);
         var among = among(ours(), suspect, planted);
         var live = Optional.of(new LiveRevision(700, true, Instant.EPOCH));
 
@@ -323,7 +327,7 @@ class RestorePointResolverTest {
     }
 
     @Test
-    void neverTakesASuspectBackupByItself() throws Exception {
+    void skipsSuspectBackup() throws Exception {
         var choice =
                 among(ours(), backup(1, by(OURS)), suspect(5))
                         .choose(new RestoreTarget.Latest())
@@ -334,37 +338,37 @@ class RestorePointResolverTest {
     }
 
     @Test
-    void neverTakesWhatAStrangerSigned() throws Exception {
+    void skipsBackupSignedByUntrustedKey() throws Exception {
         var taken =
                 chosen(
-                        among(ours(), backup(1, by(OURS)), backup(2, by(STRANGER))),
+                        among(ours(), backup(1, by(OURS)), backup(2, by(FOREIGN))),
                         new RestoreTarget.Latest());
 
         assertThat(taken.manifest().revision()).isEqualTo(100);
     }
 
     @Test
-    void namesTheKeyThatNobodyVouchesFor() throws Exception {
+    void reportsFingerprintOfUntrustedKey() throws Exception {
         var refusal =
                 refusal(
-                        among(new TrustedSigners.None(), backup(1, by(STRANGER))),
+                        among(new TrustedSigners.None(), backup(1, by(FOREIGN))),
                         new RestoreTarget.Latest());
 
         assertThat(refusal.failure()).isEqualTo(Failure.WRONG_KEY);
-        assertThat(refusal.remedy()).contains("--trust " + STRANGER.verifyingKey().fingerprint());
+        assertThat(refusal.remedy()).contains("--trust " + FOREIGN.verifyingKey().fingerprint());
     }
 
     @Test
-    void takesWhatAPersonVouchesFor() throws Exception {
-        var trust = new TrustedSigners.Fingerprint(STRANGER.verifyingKey().fingerprint());
+    void selectsBackupSignedByTrustedFingerprint() throws Exception {
+        var trust = new TrustedSigners.Fingerprint(FOREIGN.verifyingKey().fingerprint());
 
-        var taken = chosen(among(trust, backup(1, by(STRANGER))), new RestoreTarget.Latest());
+        var taken = chosen(among(trust, backup(1, by(FOREIGN))), new RestoreTarget.Latest());
 
         assertThat(taken.manifest().revision()).isEqualTo(100);
     }
 
     @Test
-    void refusesWhatNobodySignedWhateverIsVouchedFor() throws Exception {
+    void refusesUnsignedBackupRegardlessOfTrust() throws Exception {
         var unsigned = backup(1, new SignatureStatus.Unsigned());
 
         for (var trust : List.of(ours(), new TrustedSigners.Fingerprint("SHA256:x"))) {
@@ -374,7 +378,7 @@ class RestorePointResolverTest {
     }
 
     @Test
-    void refusesAForgedSignatureByItsReason() throws Exception {
+    void refusesInvalidSignatureAndGivesReason() throws Exception {
         var forged = backup(1, new SignatureStatus.Forged("the content was changed"));
 
         var refusal =
@@ -384,13 +388,14 @@ class RestorePointResolverTest {
         assertThat(refusal.problem()).contains("the content was changed");
     }
 
-    /// Whoever can write to the store can sign a manifest anew, and wants to be trusted.
+    /// An attacker with write access can sign a manifest again, so the error must not suggest
+    /// `--trust`.
     @Test
-    void offersTheNewestGoodBackupInsteadOfOneThatIsNotOurs() throws Exception {
+    void suggestsNewestUsableBackupInsteadOfForeignOne() throws Exception {
         var good = backup(1, by(OURS));
         for (var signing :
                 List.of(
-                        by(STRANGER),
+                        by(FOREIGN),
                         new SignatureStatus.Unsigned(),
                         new SignatureStatus.Forged("changed"))) {
             var planted = backup(2, signing);
@@ -404,7 +409,7 @@ class RestorePointResolverTest {
     }
 
     @Test
-    void saysThatThereIsNothingToRestore() throws Exception {
+    void reportsThatThereAreNoBackups() throws Exception {
         assertThat(refusal(among(ours()), new RestoreTarget.Latest()).failure())
                 .isEqualTo(Failure.TARGET_UNREACHABLE);
     }

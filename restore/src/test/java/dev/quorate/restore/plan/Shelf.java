@@ -37,8 +37,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// A store with snapshots and segments that a test puts there. Revision r is made between nine and
-/// ten seconds times r after noon; it puts `key-r`, unless it is told to delete something.
+/// A test repository with snapshots and segments. Revision r is received 10r seconds after noon and
+/// committed in the second before. It puts `key-r` unless the test makes it a deletion.
 public final class Shelf implements AutoCloseable {
     public static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
     public static final Instant NOON = Instant.parse("2026-01-01T12:00:00Z");
@@ -59,12 +59,12 @@ public final class Shelf implements AutoCloseable {
                         new StoreAddress.Directory(root.resolve("store")), StoreSettings.DEFAULT);
     }
 
-    /// When a revision has been received.
+    /// Returns the time when a revision was received.
     public static Instant received(long revision) {
         return NOON.plusSeconds(10 * revision);
     }
 
-    /// Snapshots at 10 and 50, every change from 10 to 60.
+    /// Adds snapshots at revisions 10 and 50, and all changes from 10 to 60.
     void archived() throws Exception {
         base(10);
         segment(11, 30);
@@ -73,7 +73,7 @@ public final class Shelf implements AutoCloseable {
         base(LINEAGE, 50, 40);
     }
 
-    /// Snapshots at 10 and 40, changes from 10 to 20 and from 40 to 50, compacted up to 35.
+    /// Adds snapshots at 10 and 40 (compacted at 35), and changes from 10 to 20 and from 40 to 50.
     void withAGap() throws Exception {
         base(10);
         segment(11, 20);
@@ -81,17 +81,17 @@ public final class Shelf implements AutoCloseable {
         segment(41, 50);
     }
 
-    /// From now on authentication is on, and users and roles are of this revision.
+    /// Enables authentication, with the given auth revision, for everything added later.
     void users(long revision) {
         auth = new AuthState(true, revision);
     }
 
-    /// From now on changes may have been made at any time since then: the archiver was away.
+    /// Simulates an archiver outage: later changes may have been committed at any time since then.
     void awaySince(Instant time) {
         lookedAt = time;
     }
 
-    /// From now on no member tells of users and roles.
+    /// Makes the auth state unknown for everything added later.
     void usersUntold() {
         auth = AuthState.UNKNOWN;
     }
@@ -145,7 +145,7 @@ public final class Shelf implements AutoCloseable {
         return backup;
     }
 
-    /// One that no disk has room for.
+    /// Adds a backup that is too large for any disk.
     public Backup tooLarge(long revision) {
         return sized(revision, 1L << 50);
     }
@@ -154,12 +154,12 @@ public final class Shelf implements AutoCloseable {
         return base(manifest(LINEAGE, revision, -1, received(revision), bytes, List.of()));
     }
 
-    /// One that nobody restores unasked.
+    /// Adds a suspect backup.
     void suspectBase(LineageId lineage, long revision) {
         base(manifest(lineage, revision, -1, received(revision), 100, List.of("It is empty.")));
     }
 
-    /// One that was held against what members answered.
+    /// Adds a backup verified at level `hashkv`.
     public Backup provenBase(long revision) {
         var manifest = manifest(LINEAGE, revision, -1, received(revision));
         return base(
@@ -183,13 +183,13 @@ public final class Shelf implements AutoCloseable {
         backups.add(backup);
     }
 
-    /// The revision that is archived later on deletes this key.
+    /// Makes a revision that is archived later delete the given key.
     public void deletes(long revision, String name) {
         deletions.put(revision, name);
     }
 
-    /// Archives revisions in one segment. It goes on from the one before where that ends right
-    /// before it, else a chain starts here.
+    /// Archives revisions as one segment. It continues the previous segment if that is adjacent,
+    /// and otherwise starts a new chain.
     public void segment(LineageId lineage, long first, long last, HashKvSample... marks)
             throws IOException, InterruptedException {
         var end = ends.get(lineage);
@@ -220,8 +220,7 @@ public final class Shelf implements AutoCloseable {
         segment(LINEAGE, first, last);
     }
 
-    /// Changes a byte in the body of the segment that begins with a revision; its footer stays
-    /// good.
+    /// Corrupts the body of the segment that starts at a revision. The footer stays valid.
     public void rot(long first) throws IOException {
         var segment =
                 log().catalogue().segments().stream()
@@ -235,7 +234,7 @@ public final class Shelf implements AutoCloseable {
         Files.write(file, bytes);
     }
 
-    /// A put of a key that had not been there.
+    /// Encodes the put of a new key.
     static byte[] put(String name, long revision) {
         var encoded = new ByteArrayOutputStream();
         encoded.writeBytes(field(0x0a, name));
@@ -246,7 +245,7 @@ public final class Shelf implements AutoCloseable {
         return encoded.toByteArray();
     }
 
-    /// What a watch tells of a deletion.
+    /// Encodes a deletion as a watch reports it.
     static byte[] encoded(String name, long revision) {
         var encoded = new ByteArrayOutputStream();
         encoded.writeBytes(field(0x0a, name));
@@ -298,7 +297,7 @@ public final class Shelf implements AutoCloseable {
         return new LogSearch((lineage, after) -> log().read(catalogue, lineage, after, scratch()));
     }
 
-    /// A chooser that finds no deletion in any snapshot.
+    /// Returns a resolver that finds no deletions in snapshots.
     RestorePointResolver chooser(Optional<LiveRevision> live) throws IOException {
         return chooser(live, (_, _) -> List.of());
     }

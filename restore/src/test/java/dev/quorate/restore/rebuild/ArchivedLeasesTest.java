@@ -14,37 +14,37 @@ import java.util.OptionalLong;
 class ArchivedLeasesTest {
     private static final Instant NOON = Instant.parse("2026-01-02T12:00:00Z");
 
-    private static LeaseGrant said(long lease, OptionalLong seconds, int minute) {
+    private static LeaseGrant grant(long lease, OptionalLong seconds, int minute) {
         return new LeaseGrant(lease, seconds, NOON.plusSeconds(60L * minute));
     }
 
     @Test
-    void thoseLiveWhoseLastWordIsNotThatTheyWereGone() {
+    void leaseIsAliveUnlessLastSeenExpired() {
         var leases =
                 ArchivedLeases.of(
                         List.of(
-                                said(1, OptionalLong.of(60), 0),
-                                said(2, OptionalLong.empty(), 5),
-                                said(3, OptionalLong.empty(), 1),
-                                said(2, OptionalLong.of(90), 4),
-                                said(4, OptionalLong.empty(), 2),
-                                said(4, OptionalLong.of(30), 3)),
+                                grant(1, OptionalLong.of(60), 0),
+                                grant(2, OptionalLong.empty(), 5),
+                                grant(3, OptionalLong.empty(), 1),
+                                grant(2, OptionalLong.of(90), 4),
+                                grant(4, OptionalLong.empty(), 2),
+                                grant(4, OptionalLong.of(30), 3)),
                         NOON,
                         NOON.plusSeconds(3600));
 
         assertThat(leases.living()).containsExactlyInAnyOrder(1L, 4L);
-        assertThat(leases.grantedSeconds(2)).as("for a key of before").hasValue(90);
+        assertThat(leases.grantedSeconds(2)).as("TTL for keys written earlier").hasValue(90);
         assertThat(leases.grantedSeconds(3)).isEmpty();
     }
 
     @Test
-    void whatBecameOfALeaseAfterTheMomentDoesNotCount() {
+    void ignoresObservationsAfterRestoredTime() {
         var leases =
                 ArchivedLeases.of(
                         List.of(
-                                said(1, OptionalLong.of(60), -1),
-                                said(1, OptionalLong.empty(), 1),
-                                said(1, OptionalLong.of(90), 2)),
+                                grant(1, OptionalLong.of(60), -1),
+                                grant(1, OptionalLong.empty(), 1),
+                                grant(1, OptionalLong.of(90), 2)),
                         Instant.EPOCH,
                         NOON);
 
@@ -52,16 +52,16 @@ class ArchivedLeasesTest {
         assertThat(leases.grantedSeconds(1)).hasValue(60);
     }
 
-    /// It is asked about after the change that names it.
+    /// The archiver queries a lease after the change that refers to it.
     @Test
-    void ofALeaseThatWasGoneBeforeTheMomentTheFirstWordAfterItCounts() {
+    void usesFirstLaterObservationForRegrantedLease() {
         var leases =
                 ArchivedLeases.of(
                         List.of(
-                                said(1, OptionalLong.of(60), -2),
-                                said(1, OptionalLong.empty(), -1),
-                                said(1, OptionalLong.of(90), 1),
-                                said(1, OptionalLong.of(30), 2)),
+                                grant(1, OptionalLong.of(60), -2),
+                                grant(1, OptionalLong.empty(), -1),
+                                grant(1, OptionalLong.of(90), 1),
+                                grant(1, OptionalLong.of(30), 2)),
                         Instant.EPOCH,
                         NOON);
 
@@ -69,13 +69,13 @@ class ArchivedLeasesTest {
     }
 
     @Test
-    void whatWasFoundBeforeTheSnapshotOrLongAfterTheMomentOnlyTellsATime() {
+    void usesOnlyTtlOfLeaseSeenBeforeSnapshotOrLongAfterRestoredTime() {
         var leases =
                 ArchivedLeases.of(
                         List.of(
-                                said(1, OptionalLong.of(60), -9),
-                                said(2, OptionalLong.of(70), 1),
-                                said(3, OptionalLong.of(80), 2)),
+                                grant(1, OptionalLong.of(60), -9),
+                                grant(2, OptionalLong.of(70), 1),
+                                grant(3, OptionalLong.of(80), 2)),
                         NOON.minusSeconds(300),
                         NOON);
 

@@ -52,7 +52,7 @@ class EventSpoolTest {
     }
 
     @Test
-    void givesWhatTheLogHasUpToARevisionAsOftenAsItIsAsked() throws Exception {
+    void replaysEventsUpToRevisionRepeatedly() throws Exception {
         try (var cursor =
                         shelf.log()
                                 .read(shelf.log().catalogue(), Shelf.LINEAGE, 13, shelf.scratch());
@@ -60,12 +60,12 @@ class EventSpoolTest {
             assertThat(read(spool, 13)).containsExactly("14.0", "15.0 deleted", "16.0");
             assertThat(read(spool, 13)).hasSize(3);
             assertThat(read(spool, 15)).containsExactly("16.0");
-            assertThat(cursor.leases()).as("of the segment that was left half-way").hasSize(1);
+            assertThat(cursor.leases()).as("leases of the partly read segment").hasSize(1);
         }
     }
 
     @Test
-    void refusesALogThatEndsBeforeTheRevision() throws Exception {
+    void refusesArchiveThatEndsBeforeRevision() throws Exception {
         try (var cursor =
                 shelf.log().read(shelf.log().catalogue(), Shelf.LINEAGE, 10, shelf.scratch())) {
             assertThatExceptionOfType(OperatorException.class)
@@ -80,7 +80,7 @@ class EventSpoolTest {
     }
 
     @Test
-    void isReadableByItsOwnerAlone() throws Exception {
+    void isReadableOnlyByOwner() throws Exception {
         var file = root.resolve("spool");
         try (var cursor =
                         shelf.log()

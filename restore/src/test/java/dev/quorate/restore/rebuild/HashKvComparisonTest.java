@@ -20,7 +20,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Whose word counts when members of the source had different data.
+/// Tests which samples count when members of the source cluster disagree.
 class HashKvComparisonTest {
     private static final int OURS = 7;
 
@@ -50,19 +50,20 @@ class HashKvComparisonTest {
     }
 
     @Test
-    void ofThoseWhoWereAskedTogetherOneThatAgreesIsEnough() throws Exception {
-        for (var told : List.of(of(other(1, 500), same(2, 500)), of(same(2, 500), other(1, 500)))) {
-            assertThat(told.agreed()).contains(same(2, 500));
-            assertThat(told.refusal(base())).isEmpty();
+    void oneMatchingSamplePerRevisionIsEnough() throws Exception {
+        for (var comparison :
+                List.of(of(other(1, 500), same(2, 500)), of(same(2, 500), other(1, 500)))) {
+            assertThat(comparison.agreed()).contains(same(2, 500));
+            assertThat(comparison.refusal(base())).isEmpty();
         }
     }
 
-    /// The other follower was away then. Whose data went astray since, nobody can say.
+    /// The other follower was down, so it is unknown whose data is wrong.
     @Test
-    void oneThatWasAskedAloneIsBelievedAndTheMomentBeforeIsOffered() throws Exception {
-        var told = of(same(1, 400), same(2, 400), other(1, 500), other(1, 600));
+    void refusesOnUnconfirmedMismatchAndSuggestsLastMatch() throws Exception {
+        var comparison = of(same(1, 400), same(2, 400), other(1, 500), other(1, 600));
 
-        assertThat(told.refusal(base()))
+        assertThat(comparison.refusal(base()))
                 .hasValueSatisfying(refusal -> {
                     assertThat(refusal.problem()).contains("at revision 600");
                     assertThat(refusal.remedy())
@@ -71,7 +72,7 @@ class HashKvComparisonTest {
     }
 
     @Test
-    void whereNobodyEverAgreedNoMomentOfItIsOffered() throws Exception {
+    void suggestsAnotherBackupWhenNoSampleMatches() throws Exception {
         assertThat(of(other(1, 400), other(2, 500)).refusal(base()))
                 .map(OperatorException::remedy)
                 .hasValueSatisfying(remedy -> assertThat(remedy).contains("quorate backup list"));

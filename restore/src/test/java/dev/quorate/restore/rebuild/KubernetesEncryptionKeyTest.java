@@ -22,7 +22,7 @@ class KubernetesEncryptionKeyTest {
         "k8s:enc:kms:v1:vault:abc, kms:v1:vault",
         "k8s:enc:kms:v2:vault.example/a:abc, kms:v2:vault.example/a"
     })
-    void isReadFromTheBeginningOfAValue(String value, String key) {
+    void parsesValuePrefix(String value, String key) {
         assertThat(KubernetesEncryptionKey.of(bytes(value)))
                 .map(KubernetesEncryptionKey::toString)
                 .hasValue(key);
@@ -42,12 +42,12 @@ class KubernetesEncryptionKeyTest {
                 "k8s:enc:aescbc:v1:ke\u0007y:x",
                 "plain"
             })
-    void isNotReadFromAnythingElse(String value) {
+    void ignoresOtherValues(String value) {
         assertThat(KubernetesEncryptionKey.of(bytes(value))).isEmpty();
     }
 
     @Test
-    void aLongValueCostsNoMoreThanItsBeginning() {
+    void readsOnlyStartOfLongValue() {
         assertThat(
                         KubernetesEncryptionKey.of(
                                 bytes("k8s:enc:aescbc:v1:" + "k".repeat(2_000_000) + ":x")))

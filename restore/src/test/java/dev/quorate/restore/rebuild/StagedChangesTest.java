@@ -24,8 +24,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// A segment in the middle has rotted, and only its body tells: so the way to each revision behind
-/// it is chosen over it, from the snapshot that most is proven of.
+/// Tests fallback chains. A middle segment has a corrupt body and a valid footer, so the planned
+/// chain to every later revision includes it.
 class StagedChangesTest {
     @TempDir private Path root;
     private final List<String> notes = new ArrayList<>();
@@ -58,7 +58,7 @@ class StagedChangesTest {
                 Optional.of(holdings));
     }
 
-    /// @return the way that was taken
+    /// @return the chain that was used
     private RestoreChain fetch(RestoreSource archive, long revision) throws Exception {
         var chosen = shelf.holdings().route(Shelf.LINEAGE, revision).orElseThrow();
         assertThat(chosen.base().manifest().revision()).isEqualTo(400);
@@ -85,7 +85,7 @@ class StagedChangesTest {
     }
 
     @Test
-    void aLaterSnapshotLeadsToWhatIsBehindADamagedSegment() throws Exception {
+    void fallsBackToLaterSnapshotAfterCorruptSegment() throws Exception {
         var later = shelf.base(800);
 
         var taken = fetch(archive(), 900);
@@ -96,11 +96,11 @@ class StagedChangesTest {
                 .singleElement()
                 .satisfies(note ->
                         assertThat(note)
-                                .contains("is corrupt", "another way", later.id().toString()));
+                                .contains("is corrupt", "falling back", later.id().toString()));
     }
 
     @Test
-    void aRevisionBehindADamagedSegmentIsCutOutOfALaterSnapshot() throws Exception {
+    void truncatesLaterSnapshotForRevisionAfterCorruptSegment() throws Exception {
         shelf.provenBase(800);
 
         assertThat(fetch(archive(), 700).truncates()).isTrue();
@@ -108,13 +108,13 @@ class StagedChangesTest {
     }
 
     @Test
-    void whereNoOtherWayLeadsTheLastRevisionBeforeTheDamageIsNamed() throws Exception {
+    void suggestsLastReadableRevisionWithoutFallback() throws Exception {
         refuses(archive());
     }
 
-    /// The shelf has manifests, and no data.
+    /// The fixture stores manifests without their data.
     @Test
-    void whereASnapshotIsDamagedAnotherLeadsToTheSameRevision() throws Exception {
+    void fallsBackToAnotherSnapshotWhenFirstIsCorrupt() throws Exception {
         shelf.base(450);
         var chosen = shelf.holdings().route(Shelf.LINEAGE, 460).orElseThrow();
         assertThat(chosen.base().manifest().revision()).isEqualTo(400);
@@ -125,11 +125,11 @@ class StagedChangesTest {
                 .satisfies(refusal -> assertThat(refusal.problem()).contains("-450"));
         assertThat(notes)
                 .singleElement()
-                .satisfies(note -> assertThat(note).contains("-400", "another way", "-450"));
+                .satisfies(note -> assertThat(note).contains("-400", "falling back", "-450"));
     }
 
     @Test
-    void whereTheOtherWayIsDamagedAsWellThatIsSaid() throws Exception {
+    void failsWhenFallbackIsAlsoCorrupt() throws Exception {
         shelf.provenBase(800);
         var chosen = shelf.holdings().route(Shelf.LINEAGE, 900).orElseThrow();
 
@@ -141,17 +141,17 @@ class StagedChangesTest {
                                 .endsWith("--to-revision " + Shelf.LINEAGE + "@499"));
     }
 
-    /// A member has its data already.
+    /// This applies once a member has its data.
     @Test
-    void whoMustGoTheChosenWayGoesNoOther() throws Exception {
+    void doesNotFallBackWhenChainIsFixed() throws Exception {
         shelf.base(800);
 
         refuses(archive().withoutOthers());
     }
 
-    /// Else members of one cluster would have other leases than the first.
+    /// Otherwise the members of one cluster would have different leases.
     @Test
-    void whoGoesOnTakesTheLeasesThatWereFoundBefore() throws Exception {
+    void resumesWithLeasesFromCheckpoint() throws Exception {
         var found = Optional.of(new ArchivedLeases(Map.of(7L, 60L), Set.of(7L)));
         var chosen = shelf.holdings().route(Shelf.LINEAGE, 450).orElseThrow();
 

@@ -26,7 +26,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.function.Consumer;
 
-/// Whether anything is missed that a restored cluster serves otherwise than it is kept.
+/// Tests that every difference between a restored cluster and the backup is detected.
 class KeyVerifierTest {
     private static final long REVISION = 1020;
 
@@ -49,7 +49,7 @@ class KeyVerifierTest {
     }
 
     @BeforeEach
-    void serveWhatIsKeptInAnotherOrder() throws Exception {
+    void serveBackupKeysInAnotherOrder() throws Exception {
         var source = new SmallEtcd(new Random(1));
         for (int i = 0; i < 20; i++) {
             source.write(Instant.EPOCH, "value " + i);
@@ -81,7 +81,7 @@ class KeyVerifierTest {
     }
 
     @Test
-    void findsNothingWhereAllIsServedAsItIsKept() throws Exception {
+    void reportsNoProblemWhenAllKeysMatch() throws Exception {
         var found = compare();
 
         assertThat(found.problem()).isEmpty();
@@ -89,7 +89,7 @@ class KeyVerifierTest {
     }
 
     @Test
-    void findsAKeyOfWhichAnythingIsAnother() throws Exception {
+    void detectsDifferenceInAnyField() throws Exception {
         var right = served.getFirst();
         var key = right.key();
         var value = right.value();
@@ -100,7 +100,7 @@ class KeyVerifierTest {
 
         for (var other :
                 List.of(
-                        new Held(bytes("nobody's"), value, created, changed, version, lease),
+                        new Held(bytes("extra"), value, created, changed, version, lease),
                         new Held(key, bytes("another"), created, changed, version, lease),
                         new Held(key, value, created + 1, changed, version, lease),
                         new Held(key, value, created, changed + 1, version, lease),
@@ -116,7 +116,7 @@ class KeyVerifierTest {
     }
 
     @Test
-    void findsAKeyThatIsMissing() throws Exception {
+    void detectsMissingKey() throws Exception {
         var missing = served.removeFirst();
 
         var found = compare();
@@ -126,12 +126,12 @@ class KeyVerifierTest {
     }
 
     @Test
-    void findsAKeyThatNobodyKept() throws Exception {
-        served.add(new Held(bytes("nobody's"), bytes("value"), 7, 7, 1, 0));
+    void detectsExtraKey() throws Exception {
+        served.add(new Held(bytes("extra"), bytes("value"), 7, 7, 1, 0));
 
         var found = compare();
 
         assertThat(found.problem()).isPresent();
-        assertThat(found.differing()).contains("nobody kept");
+        assertThat(found.differing()).contains("not in the backup");
     }
 }

@@ -45,8 +45,8 @@ class RestoreVerifierTest {
 
     @TempDir private Path root;
 
-    /// A cluster's only member. It gives no hash but its newest, and a lease has run out since it
-    /// began at revision 40.
+    /// A single fake member that can hash only its latest revision. A lease has expired since it
+    /// started at revision 40.
     private record Moved(HostSpec host) implements Etcd {
         private static final long CLUSTER = 0xc2;
         private static final long TERM = 2;
@@ -93,12 +93,12 @@ class RestoreVerifierTest {
 
         @Override
         public ChangeOutcome change(Endpoint endpoint, MembershipChange change, Duration deadline) {
-            throw new AssertionError("nothing is changed");
+            throw new AssertionError("unexpected membership change");
         }
 
         @Override
         public long snapshot(Endpoint endpoint, OutputStream sink, Duration idleDeadline) {
-            throw new AssertionError("nobody needs a snapshot");
+            throw new AssertionError("unexpected snapshot request");
         }
 
         @Override
@@ -152,9 +152,9 @@ class RestoreVerifierTest {
                 .satisfies(refusal -> assertThat(refusal.code()).isEqualTo(code));
     }
 
-    /// A frozen machine says nothing of the data, and nobody is to give it up for that.
+    /// A timeout says nothing about the data, so the error must not suggest destroying the cluster.
     @Test
-    void aClusterThatDoesNotAnswerIsNotCalledWrong() throws Exception {
+    void reportsTimeoutRatherThanMismatchWhenClusterIsUnreachable() throws Exception {
         try (var cluster = prepare(EtcdVersion.DEFAULT)) {
             expectRefusal(
                     ErrorCode.ETCD_TIMEOUT, new RestoreVerifier(SOURCE, rebuilt(-1)), cluster);
@@ -162,7 +162,7 @@ class RestoreVerifierTest {
     }
 
     @Test
-    void whereALeaseRanOutBeforeTheFirstHashEveryKeyIsCompared() throws Exception {
+    void comparesEveryKeyWhenLeaseExpiredBeforeFirstHash() throws Exception {
         Cluster.ClusterPorts outside;
         try (var prepared = prepare(EtcdVersion.parse(OLD))) {
             outside =
