@@ -26,7 +26,7 @@ class FileLockTest {
 
     @BeforeEach
     void name() {
-        file = directory.resolve("home.lock");
+        file = directory.resolve("state.lock");
     }
 
     /// Simulates a process that was suspended with Ctrl-Z.

@@ -36,7 +36,7 @@ class DaemonTest {
     @Test
     void watchesOnceItsHomeCanBeWritten(@TempDir Path directory) throws Exception {
         var home = StateDirectory.open(directory);
-        var inTheWay = Files.createFile(directory.resolve("watch"));
+        var inTheWay = Files.createFile(directory.resolve("daemon"));
         var daemon = daemon(home);
         var running = Thread.ofPlatform().name("daemon").start(() -> run(daemon));
         await(() -> EnumSet.of(State.TIMED_WAITING, State.TERMINATED).contains(running.getState()));

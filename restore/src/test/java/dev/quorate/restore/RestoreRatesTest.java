@@ -57,7 +57,7 @@ class RestoreRatesTest {
 
     @Test
     void doesNotWriteToStateDirectoryOfNewerFormat() throws Exception {
-        Files.writeString(root.resolve("home.json"), "{\"format\": 99, \"managerUid\": \"x\"}");
+        Files.writeString(root.resolve("instance.json"), "{\"format\": 99, \"managerUid\": \"x\"}");
 
         RestoreRates.read(root).learn(route(), STORE, 0, TOOK).write(root);
 

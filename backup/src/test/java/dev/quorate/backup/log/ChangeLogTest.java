@@ -158,7 +158,7 @@ class ChangeLogTest {
     void nothingIsKeptInTheHomeOfANewerQuorate() throws Exception {
         put(START, 10);
         var home = StateDirectory.open(root.resolve("home")).newCluster("test");
-        var identity = root.resolve("home/home.json");
+        var identity = root.resolve("home/instance.json");
         var own = Files.readString(identity);
         Files.writeString(identity, "{\"format\": 2, \"managerUid\": \"x\"}");
 

@@ -117,7 +117,7 @@ class EscrowTest {
     void recordsThatComeAndGoMeanwhileKeepNothingFromBeingStored() throws Exception {
         var home = home();
         var records = home.directory().resolve("records");
-        Files.writeString(records.resolve(".watch.json.1.partial"), "half of it");
+        Files.writeString(records.resolve(".reconcile-status.json.1.partial"), "half of it");
         var done = new AtomicBoolean();
         try (var store =
                         Stores.openOrCreate(

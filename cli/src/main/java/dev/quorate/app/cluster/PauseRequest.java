@@ -9,7 +9,7 @@ import dev.quorate.cli.output.Document;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
-import dev.quorate.manager.state.file.EventLog;
+import dev.quorate.manager.state.ClusterEvent;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -39,7 +39,7 @@ public record PauseRequest(
             cluster.state()
                     .chronicle()
                     .append(
-                            EventLog.Entry.of(
+                            ClusterEvent.of(
                                     now(),
                                     kind,
                                     reason.isEmpty() ? step : step + ": " + reason,

@@ -10,9 +10,9 @@ import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
 import dev.quorate.cli.output.Table;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.JournalEntry;
-import dev.quorate.manager.state.file.EventLog;
 
 import org.jspecify.annotations.Nullable;
 
@@ -133,7 +133,7 @@ public final class ClusterHistoryCommand extends BaseCommand {
         }
     }
 
-    private record Decided(EventLog.Entry entry) implements Line {
+    private record Decided(ClusterEvent entry) implements Line {
         @Override
         public Instant at() {
             return entry.at();

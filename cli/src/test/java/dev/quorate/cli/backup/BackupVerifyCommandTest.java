@@ -51,7 +51,7 @@ class BackupVerifyCommandTest {
     @Test
     void inTheHomeOfANewerQuorateItIsNothing() throws Exception {
         var turn = directory.resolve("home/clusters/dev/records/verified-segment");
-        var identity = directory.resolve("home/home.json");
+        var identity = directory.resolve("home/instance.json");
         var own = Files.readString(identity);
         Files.writeString(identity, "{\"format\": 2, \"managerUid\": \"x\"}");
 

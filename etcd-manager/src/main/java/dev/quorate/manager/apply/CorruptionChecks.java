@@ -8,17 +8,16 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/// Switches on the checks with which etcd finds members whose data differ: a member compares itself
-/// with its peers before it serves, and the leader compares hashes of compactions. They are off by
-/// default in every version so far (`server/embed/config.go`), and a member that has silently
-/// diverged would be taken for a healthy one.
+/// Enables etcd's corruption checks: a member compares itself with its peers at startup, and the
+/// leader compares compaction hashes. They are off by default in every version so far
+/// (`server/embed/config.go`). Without them, a diverged member would appear healthy.
 final class CorruptionChecks {
     private static final String GATES = "feature-gates";
 
     private CorruptionChecks() {}
 
-    /// The flags of a specification together with those of the checks. What the specification says
-    /// about a check wins, by whichever name it says it.
+    /// Adds the checks to the spec's flags. A setting in the spec takes precedence, whether it uses
+    /// the flag or the feature gate.
     static Map<String, String> added(EtcdVersion version, Map<String, String> flags) {
         var all = new TreeMap<>(flags);
         if (version.minor() >= 6) {
@@ -39,8 +38,8 @@ final class CorruptionChecks {
         return all;
     }
 
-    /// The gate of each check by the name that its flag had before 3.6 made gates of them; 3.7
-    /// knows the gates alone. 3.4 hashes no compactions.
+    /// Maps each check's flag to the feature gate that replaced it in 3.6. 3.7 supports only the
+    /// gates, and 3.4 has no compaction hash check.
     private static Map<String, String> checks(EtcdVersion version) {
         var checks = new LinkedHashMap<String, String>();
         checks.put("experimental-initial-corrupt-check", "InitialCorruptCheck");

@@ -6,7 +6,7 @@ import dev.quorate.manager.spec.value.MemberId;
 import java.time.Instant;
 import java.util.Optional;
 
-/// What all identity records of one cluster have in common.
+/// The fields that all identity records of a cluster share.
 public record IdentityTemplate(String managerUid, String cluster, String clusterUid) {
     IdentityRecord record(
             String member,

@@ -9,19 +9,18 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-/// The certificates of members.
+/// Issues, locates and deletes member certificates.
 public interface MemberCertificates {
-    /// Makes those of a member, in the place of any that it has.
+    /// Issues a member's certificates, replacing any existing ones.
     void issue(String member, List<AlternativeName> names, Duration validity, Instant now)
             throws IOException;
 
-    /// Where those of a member are.
     MemberFiles of(String member);
 
-    /// Deletes those of a member that is gone for good.
+    /// Deletes the certificates of a removed member.
     void forget(String member) throws IOException;
 
-    /// Those that a cluster's own authorities issue.
+    /// Returns an implementation backed by the cluster's own CAs.
     static MemberCertificates from(ClusterPki pki) {
         return new MemberCertificates() {
             @Override

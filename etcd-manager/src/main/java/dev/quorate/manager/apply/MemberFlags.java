@@ -10,13 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// etcd's command line for a member. Flags only: an unknown flag stops etcd at once, while an
-/// unknown environment variable or configuration key is dropped silently (`pkg/flags/flag.go`, 3.4
-/// to 3.7).
+/// Builds a member's etcd command line. It uses only flags, because etcd fails on an unknown flag
+/// but silently ignores an unknown environment variable or configuration key (`pkg/flags/flag.go`,
+/// 3.4 to 3.7).
 public final class MemberFlags {
     private MemberFlags() {}
 
-    /// What a member that has joined is started with now.
+    /// Returns the flags with which an existing member would be started now.
     public static List<String> running(
             ClusterSpec spec, HostSpec host, String member, MemberCertificates certificates) {
         return of(spec, host, member, new StartMode.Resume(), certificates.of(member));
@@ -34,8 +34,8 @@ public final class MemberFlags {
         flags.addAll(clusterFlags(mode));
         flags.add("--quota-backend-bytes=" + spec.etcd().quotaBytes());
         if (spec.version().minor() < 5) {
-            // 3.5 made these its defaults; before, a member that returns from a partition disturbs
-            // the leader, and the log is not structured.
+            // These are the defaults since 3.5. Without them, a member returning from a partition
+            // disrupts the leader, and the log is unstructured.
             flags.add("--pre-vote=true");
             flags.add("--logger=zap");
         }

@@ -28,22 +28,24 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Makes one change of the member list, directly after a look that shows that nothing has changed
-/// since it was decided: a linearizable read and the list on the very member that is asked, in the
-/// same raft term as the view. etcd's calls carry no fencing token, so this look is all there is.
+/// Applies one membership change after confirming that the cluster has not changed since the
+/// decision.
+///
+/// The member that receives the change must first serve a linearizable read and report the same
+/// member list and Raft term as the view. etcd's calls have no fencing token, so this is the only
+/// protection.
 public final class MembershipChanger {
-    /// How the message of an outcome begins when it is certain that nothing happened.
-    public static final String REFUSED = "etcd refused: ";
+    /// The message prefix of a change that certainly was not applied.
+    public static final String REFUSED = "etcd rejected the change: ";
 
-    /// How the message of an outcome begins when it is not known what happened.
-    public static final String ANSWER_LOST = "the answer was lost: ";
+    /// The message prefix of a change that may or may not have been applied.
+    public static final String ANSWER_LOST = "outcome unknown: ";
 
-    /// An election: what takes longer to commit is no quorum to rely on, and a watch that has more
-    /// patience does not change its members.
+    /// One election timeout. A quorum that commits more slowly is too unreliable for a membership
+    /// change, even if monitoring uses a longer timeout.
     private static final Duration LOOK_DEADLINE = Duration.ofSeconds(1);
 
-    /// Shorter than the time after which another holder takes over, so at most one call that is
-    /// already under way can land late.
+    /// Shorter than the lock takeover time, so that at most one in-flight call can arrive late.
     private static final Duration CHANGE_DEADLINE = Duration.ofMillis(2_500);
 
     private final Etcd etcd;
@@ -52,13 +54,13 @@ public final class MembershipChanger {
         this.etcd = etcd;
     }
 
-    /// @throws dev.quorate.OperatorException when etcd's users and roles do not let us
+    /// @throws dev.quorate.OperatorException if etcd's authorization denies the change
     StepOutcome change(
             String cluster, PlanStep step, ClusterView seen, StepExecutor.Permission permission)
             throws IOException, InterruptedException {
         var asked = memberToAsk(step, seen);
         if (asked.isEmpty()) {
-            return new Failed("no healthy voter can be asked");
+            return new Failed("no healthy voter is available");
         }
         var endpoint = Observer.endpoint(asked.get().host().orElseThrow().host());
         try {
@@ -76,37 +78,39 @@ public final class MembershipChanger {
         return outcome(cluster, step, etcd.change(endpoint, wire(step), CHANGE_DEADLINE));
     }
 
-    /// A voter that answers and does not know yet that this member has been added.
+    /// Finds a responding voter that does not list the added member yet.
     ///
-    /// etcd takes the id of a member that joins from the first peer that answers, by peer URL alone
-    /// (`GetClusterFromRemotePeers` and `ValidateClusterAndAssignIDs`, 3.4 to 3.7). One that lags
-    /// behind may list the member that was at this URL before: the new one would begin with nothing
-    /// under an id that has voted. Another cluster's etcd on a voter's port will never know it.
+    /// A joining member takes its ID from the first peer that responds, matching only by peer URL
+    /// (`GetClusterFromRemotePeers` and `ValidateClusterAndAssignIDs`, 3.4 to 3.7). A lagging peer
+    /// may still list the previous member at that URL, and the new member would start empty under
+    /// an ID that has voted. A foreign etcd on a voter's port is skipped, because it will never
+    /// list the member.
     Optional<String> unawareOf(MemberId added, ClusterView seen) throws InterruptedException {
         for (var voter : seen.voters()) {
-            var at = voter.host().filter(host -> host.stranger().isEmpty());
-            if (at.isPresent() && !knows(at.get(), added)) {
+            var host = voter.host().filter(candidate -> candidate.stranger().isEmpty());
+            if (host.isPresent() && !knows(host.get(), added)) {
                 return Optional.of(voter.member().label());
             }
         }
         return Optional.empty();
     }
 
-    private boolean knows(HostView at, MemberId added) throws InterruptedException {
+    private boolean knows(HostView host, MemberId added) throws InterruptedException {
         try {
             return etcd
-                    .members(Observer.endpoint(at.host()), false, LOOK_DEADLINE)
+                    .members(Observer.endpoint(host.host()), false, LOOK_DEADLINE)
                     .members()
                     .stream()
                     .anyMatch(member -> member.id().equals(added));
         } catch (EtcdException silent) {
-            // It may still answer the member that joins, which waits 10 s for each peer, and from
-            // an old list. The id that is found there was removed, and the other peers refuse it.
+            // The voter may still send a stale list to the joining member, which waits 10s for each
+            // peer. The ID in that list was removed, so the other peers reject it.
             return true;
         }
     }
 
-    /// The leader where it matters or is not the subject; else the furthest healthy voter.
+    /// Selects the leader, unless it is being removed or is unknown. Otherwise selects the healthy
+    /// voter with the highest applied index.
     private static Optional<MemberView> memberToAsk(PlanStep step, ClusterView seen) {
         var leader = seen.leader();
         if (leader.isPresent() && !subject(step).equals(Optional.of(leader.get().member().id()))) {
@@ -117,7 +121,7 @@ public final class MembershipChanger {
                 .filter(voter -> !subject(step).equals(Optional.of(voter.member().id())))
                 .max(
                         Comparator.comparingLong(voter ->
-                                voter.answered().map(said -> said.appliedIndex()).orElse(0L)));
+                                voter.answered().map(status -> status.appliedIndex()).orElse(0L)));
     }
 
     private static Optional<MemberId> subject(PlanStep step) {
@@ -132,7 +136,7 @@ public final class MembershipChanger {
         }
         if (now.raftTerm() != then.raftTerm()) {
             return Optional.of(
-                    "an election took place: raft term %d, decided on term %d"
+                    "a leader election took place: Raft term is %d, expected %d"
                             .formatted(now.raftTerm(), then.raftTerm()));
         }
         var listed = new TreeMap<MemberId, Boolean>();
@@ -142,7 +146,7 @@ public final class MembershipChanger {
         return listed.equals(expected)
                 ? Optional.empty()
                 : Optional.of(
-                        "the member list has changed: %s, decided on %s"
+                        "the member list has changed: found %s, expected %s"
                                 .formatted(listed.keySet(), expected.keySet()));
     }
 
@@ -159,7 +163,7 @@ public final class MembershipChanger {
                     PlanStep.RecordMemberId _,
                     PlanStep.StopMember _,
                     PlanStep.QuarantineData _ ->
-                    throw new IllegalArgumentException(step + " is no change of membership");
+                    throw new IllegalArgumentException(step + " is not a membership change");
         };
     }
 
@@ -173,7 +177,7 @@ public final class MembershipChanger {
                     throw AccessDenied.of(
                             cluster,
                             message,
-                            "The steps before it are done; nothing else was begun.");
+                            "Earlier steps were completed. No further step was started.");
             case ChangeOutcome.Refused(var _, var message) -> new Failed(REFUSED + message);
             case ChangeOutcome.Unknown(var message) -> new Failed(ANSWER_LOST + message);
         };

@@ -9,17 +9,16 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 
-/// The data of a restore, made for one member at a time by etcd's own tool.
+/// Builds the data directories for a restore with etcd's own tool, one member at a time.
 public interface RestoredData {
-    /// @param member the member whose data is wanted
-    /// @param peers all first members, itself included
+    /// @param peers all initial members, including `member`
     /// @param incarnation the new cluster's token
-    /// @return a directory that holds `member/`, on the file system of `near` where possible
+    /// @return a directory that contains `member/`, on the same file system as `near` if possible
     Path prepare(String member, List<Peer> peers, String incarnation, Path near)
             throws IOException, InterruptedException;
 
-    /// Where the data of a host's member is prepared: on the disk that will have it, which may be
-    /// mounted at the data directory itself.
+    /// Returns a directory on the disk that will store the member's data. That disk may be mounted
+    /// at the data directory itself.
     static Path near(HostSpec host) throws IOException {
         var data = host.dataDir();
         var parent = Objects.requireNonNull(data.getParent(), "a data directory is never the root");
@@ -29,6 +28,6 @@ public interface RestoredData {
                 : parent;
     }
 
-    /// Removes what [#prepare] made for a member, of this run or of one that was killed.
+    /// Deletes the output of [#prepare] for a member, including leftovers of a killed run.
     void forget(String member, Path near) throws IOException, InterruptedException;
 }

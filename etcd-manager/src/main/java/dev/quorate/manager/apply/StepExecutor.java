@@ -43,12 +43,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Carries out one step. It neither decides nor waits, and a step that was done before is done
-/// again without harm.
+/// Executes one step without making decisions or waiting. Steps are idempotent.
 ///
-/// @param spec the specification that the step was planned for
-/// @param owner what our identity records say
-/// @param rebuilt the data of a restore; for other operations there is none to place
+/// @param spec the spec that the step was planned for
+/// @param owner the common fields of the identity records
+/// @param rebuilt the restored data; empty for other operations
 public record StepExecutor(
         ClusterSpec spec,
         IdentityTemplate owner,
@@ -60,26 +59,25 @@ public record StepExecutor(
         InstantSource clock) {
     private static final Logger LOG = LoggerFactory.getLogger(StepExecutor.class);
 
-    /// Under this key the evidence of a start tells its etcd.
+    /// The evidence key for the etcd version with which a member was started.
     public static final String VERSION = "version";
 
-    /// Under this key the evidence of a latch tells the member in whose place another hand has put
-    /// this one.
-    public static final String INSTEAD_OF = "insteadOf";
+    /// The evidence key for the ID of the previous member, if it was replaced outside Quorate.
+    public static final String INSTEAD_OF = "replaces";
 
-    /// How long a member may take to end: it hands over the leadership first.
+    /// The time a member may take to stop, including its leadership transfer.
     private static final Duration STOP_PATIENCE = Duration.ofSeconds(20);
 
     private static final Duration INSPECTION_MAX = Duration.ofSeconds(10);
 
-    /// Asked once more directly before each effect of a step: since it was decided, this process
-    /// may have stood still for longer than others wait for it.
+    /// Checks the lock immediately before each side effect. This process may have been suspended
+    /// long enough to lose the lock since the step was decided.
     public interface Permission {
-        /// @throws dev.quorate.OperatorException when another holder has taken over
+        /// @throws dev.quorate.OperatorException if another process has taken over the lock
         void check() throws IOException;
     }
 
-    /// @param seen the view on which the step was decided
+    /// @param seen the view that the step was decided on
     public StepOutcome execute(PlanStep step, ClusterView seen, Permission permission)
             throws IOException, InterruptedException {
         return switch (step) {
@@ -110,7 +108,7 @@ public record StepExecutor(
                     forget(aside.member(), permission);
                 }
                 yield new Applied(
-                        place.map(path -> Map.of("aside", path.toString())).orElse(Map.of()));
+                        place.map(path -> Map.of("quarantine", path.toString())).orElse(Map.of()));
             }
             case RemoveMember remove -> {
                 var outcome = membership.change(spec.name(), remove, seen, permission);
@@ -132,14 +130,14 @@ public record StepExecutor(
                         .filter(at -> at.host().equals(host))
                         .flatMap(at -> at.runningSince().stream())
                         .findFirst();
-        // Where the disk hangs nobody can tell, and etcd ends all the same.
+        // If the disk hangs, the process cannot be identified and is stopped anyway.
         if (since.isPresent()
                 && hosts.inspect(host, INSPECTION_MAX)
                         .map(HostFacts::process)
                         .filter(now -> isAnother(now, since.get()))
                         .isPresent()) {
             return new Failed(
-                    "on host %s another process runs than the one that was to be stopped"
+                    "the process on host %s has changed since the stop was planned"
                             .formatted(step.host()));
         }
         permission.check();
@@ -151,23 +149,22 @@ public record StepExecutor(
         return now instanceof MemberProcess.Running running && !running.startedAt().equals(since);
     }
 
-    /// Whether another hand has given its name, and with it its certificates, to a member at
-    /// another place.
+    /// Returns whether the member's name, and so its certificates, was reused outside Quorate on
+    /// another host.
     private static boolean livesElsewhere(QuarantineData aside, ClusterView seen) {
         return seen.members().stream()
                         .filter(other -> other.member().name().equals(aside.member()))
                         .anyMatch(other ->
                                 other.host()
-                                        .map(at -> !at.host().name().equals(aside.host()))
+                                        .map(at -> !at.name().equals(aside.host()))
                                         .orElse(true))
                 || seen.hosts().stream()
-                        .filter(at -> !at.host().name().equals(aside.host()))
+                        .filter(at -> !at.name().equals(aside.host()))
                         .flatMap(at -> at.identity().stream())
-                        .anyMatch(who -> who.member().equals(aside.member()));
+                        .anyMatch(record -> record.member().equals(aside.member()));
     }
 
-    /// Whether no [QuarantineData] will follow, and nobody else has its name: another hand may have
-    /// given it again.
+    /// Returns whether no [QuarantineData] step will follow and no other member uses the name.
     private static boolean leavesNothing(RemoveMember removed, ClusterView seen) {
         var name = removed.member();
         return seen.member(removed.id())
@@ -179,11 +176,11 @@ public record StepExecutor(
                         .noneMatch(other -> other.member().name().equals(name))
                 && seen.hosts().stream()
                         .flatMap(at -> at.identity().stream())
-                        .noneMatch(who -> who.member().equals(name));
+                        .noneMatch(record -> record.member().equals(name));
     }
 
-    /// What was done before is done, whatever becomes of the certificates. Whoever was overtaken
-    /// meanwhile leaves them alone.
+    /// Deletes a removed member's certificates. A failure does not fail the completed step. Nothing
+    /// is deleted if the lock was lost.
     private void forget(String member, Permission permission) {
         try {
             permission.check();
@@ -193,11 +190,11 @@ public record StepExecutor(
                     .addKeyValue("cluster", spec.name())
                     .addKeyValue("member", member)
                     .setCause(kept)
-                    .log("the certificates of a removed member are still there");
+                    .log("cannot delete the certificates of a removed member");
         }
     }
 
-    /// The names for which the certificates of a member on this host are valid.
+    /// Returns the subject alternative names for a member on this host.
     public static List<AlternativeName> certificateNames(HostSpec host) {
         return List.of(AlternativeName.parse(host.address()), AlternativeName.parse("localhost"));
     }
@@ -227,14 +224,15 @@ public record StepExecutor(
                 seen.hosts().stream()
                         .filter(at ->
                                 at.identity()
-                                        .filter(who -> who.incarnation().equals(step.incarnation()))
+                                        .filter(record ->
+                                                record.incarnation().equals(step.incarnation()))
                                         .isPresent())
                         .map(at ->
                                 new PlanStep.Peer(
                                         at.identity().orElseThrow().member(), at.host().peerUrl()))
                         .toList();
         var directory =
-                rebuilt.orElseThrow(() -> new IllegalStateException("no rebuilt data for " + step))
+                rebuilt.orElseThrow(() -> new IllegalStateException("no restored data for " + step))
                         .prepare(step.member(), peers, step.incarnation(), RestoredData.near(host));
         permission.check();
         hosts.place(host, directory.resolve("member"));
@@ -247,14 +245,14 @@ public record StepExecutor(
         var identity = identity(host);
         if (identity.isEmpty() || !identity.get().member().equals(step.member())) {
             return new Failed(
-                    "the record on host %s does not name %s, or its disk does not answer"
+                    "the identity record on host %s does not name %s, or the disk is not responding"
                             .formatted(step.host(), step.member()));
         }
         if (step.mode() instanceof StartMode.Join && identity.get().memberId().isPresent()) {
             var unaware = membership.unawareOf(identity.get().memberId().get(), seen);
             if (unaware.isPresent()) {
                 return new Failed(
-                        "%s does not know %s yet, and could give it the id of another"
+                        "%s does not list %s yet and could give it a previous member's ID"
                                 .formatted(unaware.get(), step.member()));
             }
         }
@@ -273,15 +271,15 @@ public record StepExecutor(
         try {
             hosts.start(host, order);
         } catch (OperatorException refused) {
-            // The host checks the digest of what it starts; of a binary that has changed here, more
-            // is known than the host can say.
+            // The host rejects a binary with the wrong digest. If the cached binary has changed,
+            // this throws a more specific error.
             binaries.verified(EtcdBinary.ETCD);
             throw refused;
         }
         return new Applied(Map.of(VERSION, binaries.version().toString()));
     }
 
-    /// Empty where the disk hangs, too.
+    /// Returns the identity record, or empty if there is none or the disk hangs.
     private Optional<IdentityRecord> identity(HostSpec host)
             throws IOException, InterruptedException {
         return hosts.inspect(host, INSPECTION_MAX).flatMap(HostFacts::identity);
@@ -294,13 +292,13 @@ public record StepExecutor(
         var found = facts.flatMap(HostFacts::identity);
         if (found.isEmpty() || !found.get().member().equals(step.member())) {
             return new Failed(
-                    "the record on host %s does not name %s, or its disk does not answer"
+                    "the identity record on host %s does not name %s, or the disk is not responding"
                             .formatted(step.host(), step.member()));
         }
-        // An empty mount point must not pass for the volume of the member.
+        // Do not record an empty mount point as the member's volume.
         if (found.get().state() == IdentityRecord.State.JOINED
                 && facts.get().data() != HostFacts.Data.PRESENT) {
-            return new Failed("the data of %s is not there".formatted(step.member()));
+            return new Failed("the data of %s is missing".formatted(step.member()));
         }
         permission.check();
         hosts.writeRecord(

@@ -2,15 +2,15 @@ package dev.quorate.manager.apply;
 
 import java.util.Map;
 
-/// What came of a step.
+/// The outcome of executing a step.
 public sealed interface StepOutcome {
-    /// @param evidence what was given out or found: ids, places
+    /// @param evidence the resulting IDs and paths, for the journal
     record Applied(Map<String, String> evidence) implements StepOutcome {
         public Applied {
             evidence = Map.copyOf(evidence);
         }
     }
 
-    /// It did not happen, or it is not known whether it did; looking again will show.
+    /// The step failed or its outcome is unknown. The next observation shows which.
     record Failed(String message) implements StepOutcome {}
 }

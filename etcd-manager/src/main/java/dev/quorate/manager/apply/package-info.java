@@ -1,4 +1,4 @@
-/// Carries out one step, with a journal before and after.
+/// Executes planned steps on hosts and against etcd.
 @NullMarked
 package dev.quorate.manager.apply;
 

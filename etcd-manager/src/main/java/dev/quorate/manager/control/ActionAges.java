@@ -13,16 +13,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
 
-/// How long ago the daemon did what it may do only so often.
+/// Tracks the age of the daemon's rate-limited actions on a monotonic clock.
 ///
-/// The journal has the times of the wall clock, which anybody may set. So that clock is asked once,
-/// when a deed is first read; from then on each grows older by a clock that never jumps. What lies
-/// in the future was done before the clock was set back: it counts as if it had just been done.
+/// The journal has wall clock times, which can jump. An action's age is computed from the wall
+/// clock once, when it is first read, and then grows monotonically. An action dated in the future
+/// counts as having just happened.
 final class ActionAges {
-    /// Nothing is counted for longer.
+    /// Older actions are not counted.
     private static final Duration OLD = Duration.ofDays(1);
 
-    /// A member that has run for so long, and serves, is over what ended it before.
+    /// A healthy member that has run this long counts as recovered.
     private static final Duration WELL = Duration.ofMinutes(10);
 
     private final LongSupplier nanos;
@@ -30,20 +30,20 @@ final class ActionAges {
     private final Map<String, Running> running = new HashMap<>();
     private final Map<String, Long> wellAt = new HashMap<>();
 
-    /// @param since when the process started, by which it is told from the next
+    /// @param since the process's start time, which identifies it
     private record Running(Instant since, long seenAt) {}
 
-    /// @param nanos a clock that never jumps
+    /// @param nanos a monotonic clock
     ActionAges(LongSupplier nanos) {
         this.nanos = nanos;
     }
 
-    /// Takes note of who is well: starts before that are not counted any more, or the next accident
-    /// would find them used up.
+    /// Records which members have recovered. Their earlier restarts no longer count toward the
+    /// limit.
     void see(ClusterView view) {
         var present = nanos.getAsLong();
         for (var at : view.hosts()) {
-            var host = at.host().name();
+            var host = at.name();
             if (at.runningSince().isEmpty()) {
                 if (at.reachable()) {
                     running.remove(host);
@@ -61,7 +61,7 @@ final class ActionAges {
         }
     }
 
-    /// The same deeds, dated so that the wall clock of now tells how old they are.
+    /// Returns the state with each action dated relative to the current wall clock time.
     RemediationState dated(RemediationState vigil, Instant now) {
         var counted = new HashSet<Instant>();
         var restarts = new HashMap<String, List<Instant>>();

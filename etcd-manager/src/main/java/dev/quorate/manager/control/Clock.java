@@ -5,16 +5,14 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.locks.LockSupport;
 
-/// Time, for those who decide and wait: the wall's, which may jump, and one that never does.
+/// Provides wall clock time, monotonic time and sleeping.
 public interface Clock extends InstantSource {
-    /// Nanoseconds since some moment, by a clock that never jumps.
+    /// Returns monotonic nanoseconds since an arbitrary origin.
     long nanos();
 
-    /// Lets so much time pass.
     void pause(Duration duration) throws InterruptedException;
 
-    /// The wall's time for as long as nobody sets that clock, and then as it would have gone on:
-    /// for those who wait.
+    /// Returns a clock for timeouts that follows the wall clock but ignores its jumps.
     default Clock steady() {
         var wall = this;
         var start = wall.instant();
@@ -39,12 +37,11 @@ public interface Clock extends InstantSource {
         };
     }
 
-    /// Whether that is more than a clock's own correction.
+    /// Returns whether the difference is too large to be a normal clock correction.
     static boolean wasSet(Instant expected, Instant told) {
         return Duration.between(expected, told).abs().compareTo(Duration.ofSeconds(2)) > 0;
     }
 
-    /// @param wall tells the time of day
     static Clock of(InstantSource wall) {
         return new Clock() {
             @Override

@@ -44,7 +44,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// A cluster that this manager knows, with all that is needed to look at it and to change it.
+/// An open handle to a managed cluster, with everything needed to observe and change it.
 public final class Cluster implements AutoCloseable {
     private static final int PROBES_MAX = 16;
 
@@ -56,7 +56,7 @@ public final class Cluster implements AutoCloseable {
     private final Clock clock;
     private final ClusterContext context;
 
-    /// What lies outside this process: real members on real machines, or a model of them.
+    /// The cluster's external dependencies, either real or simulated.
     public record ClusterPorts(Etcd etcd, Host hosts, FanOut sideBySide, Clock clock) {}
 
     private Cluster(
@@ -96,13 +96,13 @@ public final class Cluster implements AutoCloseable {
                         clock);
     }
 
-    /// Who asks, and how long they are willing to wait.
+    /// A request to run an operation.
     ///
-    /// @param what the command as it was typed, for others that find the cluster held
-    /// @param timeout after which the operation stops at a safe step
+    /// @param what the command line, shown to others who find the cluster locked
+    /// @param timeout the time after which the operation stops between two steps
     public record Request(Intent intent, String what, String person, Duration timeout) {}
 
-    /// Opens a known cluster. Nothing is asked of it yet.
+    /// Opens a cluster without contacting its members.
     public static Cluster open(StateDirectory manager, FileClusterState home, InstantSource clock)
             throws IOException {
         var pki = ClusterPki.open(home.pki());
@@ -113,7 +113,7 @@ public final class Cluster implements AutoCloseable {
         return new Cluster(manager, home, pki, hosts, outside);
     }
 
-    /// Opens a known cluster whose members are not on this machine.
+    /// Opens a cluster with the given external dependencies.
     public static Cluster open(StateDirectory manager, FileClusterState home, ClusterPorts outside)
             throws IOException {
         return new Cluster(
@@ -124,13 +124,13 @@ public final class Cluster implements AutoCloseable {
                 outside);
     }
 
-    /// With what this manager calls the cluster's members.
+    /// Returns the client certificate that Quorate uses to connect to the members.
     public static ClientTls tls(ClusterPki pki) {
         var pair = pki.client(ClusterPki.OWN_CLIENT);
         return new ClientTls(pair.trustedFile(), pair.certificateFile(), pair.keyFile());
     }
 
-    /// Who watches over it and all others of this home now.
+    /// Returns the daemon that currently runs for this state directory, if any.
     public Optional<Holder> daemon() throws IOException {
         return manager.watch().holder(Role.LEADER);
     }
@@ -163,19 +163,19 @@ public final class Cluster implements AutoCloseable {
         return context.spec();
     }
 
-    /// The etcd that members were last started with; empty when no journal tells.
+    /// Returns the etcd version with which a member was last started, if the journal has one.
     public Optional<EtcdVersion> startedEtcd() throws IOException {
         return JournalSummary.of(state.journal().operations()).started();
     }
 
-    /// Whether anything was ever done to its hosts.
+    /// Returns whether any step has been attempted.
     public boolean begun() throws IOException {
         return state.journal().operations().stream()
                 .flatMap(operation -> operation.entries().stream())
                 .anyMatch(entry -> entry.step().isPresent());
     }
 
-    /// Replaces the specification; the next operation converges on it.
+    /// Replaces the spec. The next operation reconciles the cluster with it.
     public void write(ClusterSpec spec) throws IOException {
         DurableFiles.replace(
                 state.specFile(), SpecWriter.yaml(spec).getBytes(StandardCharsets.UTF_8));
@@ -185,15 +185,16 @@ public final class Cluster implements AutoCloseable {
         return context.owner();
     }
 
-    /// Looks at every host and member, and calls damaged what was rolled back.
+    /// Observes all hosts and members, and marks rolled-back data as corrupt.
     public ClusterView observe(Duration deadline) throws IOException, InterruptedException {
         return observe(spec(), deadline);
     }
 
-    /// The same against another specification than the one that is kept.
+    /// Observes the cluster using a different spec than the stored one.
     public ClusterView observe(ClusterSpec spec, Duration deadline)
             throws IOException, InterruptedException {
-        // Read afterwards, it tells what members did during the look: they would seem set back.
+        // Read the indexes first. Progress recorded during the observation would look like a
+        // rollback.
         var seen = state.appliedIndexes();
         return RollbackDetector.marked(
                 context.observer(spec).observe(spec, owner(), deadline),
@@ -201,12 +202,11 @@ public final class Cluster implements AutoCloseable {
                 ConditionTracker.ailments(state));
     }
 
-    /// What operations on this cluster are made with.
     public ClusterContext context() {
         return context;
     }
 
-    /// What would be done if this were asked now.
+    /// Previews the steps that this intent would take now.
     public PlanPreview preview(Intent intent, ClusterSpec wanted)
             throws IOException, InterruptedException {
         var now = clock.instant();
@@ -215,9 +215,9 @@ public final class Cluster implements AutoCloseable {
         return PlanPreview.of(wanted, view, history(intent, seen, now), now);
     }
 
-    /// The history that a decision on this cluster would be based on now.
+    /// Returns the history that a decision would be based on now.
     ///
-    /// @param seen the highest applied index of each member, from before the look
+    /// @param seen the highest applied index of each member, read before the observation
     public ClusterHistory history(Intent intent, Map<MemberId, Long> seen) throws IOException {
         return history(intent, seen, clock.instant());
     }
@@ -227,7 +227,7 @@ public final class Cluster implements AutoCloseable {
         return context.historyOf(context.past(seen), "preview", intent, now, now, List.of());
     }
 
-    /// What a member is or was called: its id, and the names under which the journal knows it.
+    /// Returns a member's ID and every name that the journal has for it.
     public Set<String> names(MemberId id) throws IOException {
         var names = new TreeSet<String>();
         names.add(id.toString());
@@ -262,13 +262,12 @@ public final class Cluster implements AutoCloseable {
         };
     }
 
-    /// Takes the cluster for a command: nobody else changes it until the hold is closed. The daemon
-    /// gives way at its next step boundary.
+    /// Locks the cluster for a command. The daemon releases its lock after its current step.
     public HeldLock lock(Role role, String what, String person) throws IOException {
         return lock(role, what, person, Duration.ZERO);
     }
 
-    /// @param patience with another person's operation
+    /// @param patience how long to wait for another command
     public HeldLock lock(Role role, String what, String person, Duration patience)
             throws IOException {
         try {
@@ -278,18 +277,18 @@ public final class Cluster implements AutoCloseable {
             throw new OperatorException(
                     Failure.INTERRUPTED,
                     ErrorCode.INTERRUPTED,
-                    "interrupted while waiting for cluster %s".formatted(name()),
+                    "interrupted while waiting for the lock on cluster %s".formatted(name()),
                     "Nothing was changed.",
                     "run the same command again",
                     interrupted);
         }
     }
 
-    /// Does what was asked, or goes on with it where it was interrupted before.
+    /// Runs an operation, or resumes it if it was interrupted.
     ///
-    /// @param hold of the role [Role#OPERATION], taken before the specification was changed
-    /// @param binaries of the version that the specification names
-    /// @param rebuilt the data of a restore, for that intent alone
+    /// @param hold the [Role#OPERATION] lock, taken before the spec was changed
+    /// @param binaries the binaries of the version in the spec
+    /// @param rebuilt the restored data; empty for other operations
     public OperationReport run(
             Request request,
             HeldLock hold,

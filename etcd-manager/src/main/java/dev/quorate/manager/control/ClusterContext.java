@@ -3,6 +3,7 @@ package dev.quorate.manager.control;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.manager.apply.IdentityTemplate;
 import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.apply.MemberFlags;
@@ -40,8 +41,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// What operations on one cluster are made with: everything outside this process is behind one of
-/// these, so that the same operations run on real machines and on a model of them.
+/// Opens and runs operations on one cluster. All external dependencies are interfaces, so the same
+/// code runs against real machines and in the simulation.
 public record ClusterContext(
         ClusterState records,
         Subject subject,
@@ -50,11 +51,11 @@ public record ClusterContext(
         FanOut sideBySide,
         MemberCertificates certificates,
         Clock clock) {
-    /// What is wanted, and by whom.
+    /// Provides the current spec and the manager's identity.
     public interface Subject {
         ClusterSpec spec() throws IOException;
 
-        /// This manager's identity, as it stands in the records of hosts.
+        /// Returns this manager's ID as it appears in identity records.
         String managerUid() throws IOException;
     }
 
@@ -83,7 +84,7 @@ public record ClusterContext(
                 (host, member) -> MemberFlags.running(spec, host, member, certificates));
     }
 
-    /// @param indexes the highest applied index seen of each member; may grow
+    /// @param indexes the highest applied index observed for each member; the caller may update it
     HistoryBuilder past(Map<MemberId, Long> indexes) throws IOException {
         return new HistoryBuilder(
                 JournalSummary.of(records.journal().operations()),
@@ -91,8 +92,7 @@ public record ClusterContext(
                 records.record().incarnation());
     }
 
-    /// What a command bases its decisions on. A person who types it knows what they have told the
-    /// daemon.
+    /// Builds the history for a command. Pauses and maintenance windows apply only to the daemon.
     ClusterHistory historyOf(
             HistoryBuilder past,
             String id,
@@ -111,11 +111,11 @@ public record ClusterContext(
                 Suspensions.NONE);
     }
 
-    /// Does what was asked, or goes on with it where it was interrupted before.
+    /// Runs an operation, or resumes it if it was interrupted.
     ///
-    /// @param hold of the role [Role#OPERATION], taken before the specification was changed
-    /// @param binaries of the version that the specification names
-    /// @param rebuilt the data of a restore, for that intent alone
+    /// @param hold the [Role#OPERATION] lock, taken before the spec was changed
+    /// @param binaries the binaries of the version in the spec
+    /// @param rebuilt the restored data; empty for other operations
     public OperationReport run(
             Request request,
             HeldLock hold,
@@ -124,7 +124,7 @@ public record ClusterContext(
             OperationListener listener)
             throws IOException, InterruptedException {
         var spec = spec();
-        // Also what is seen from now on tells whether the data of a member was set back.
+        // Indexes observed during the operation are also used to detect rollbacks.
         var indexes = new TreeMap<>(records.appliedIndexes());
         var past = past(indexes);
         var owner = owner();
@@ -163,16 +163,16 @@ public record ClusterContext(
         }
     }
 
-    /// An operation that is being written.
+    /// An operation that is open for writing.
     ///
-    /// @param at when it was first asked for
+    /// @param at the time of the original request
     record Opened(Journal.Writer writer, Instant at) {}
 
-    /// Begins an operation, or goes on with the one that was interrupted: another number of voters
-    /// is another operation.
+    /// Begins an operation or resumes the interrupted one. A different number of voters makes it a
+    /// new operation.
     Opened open(Request request, ClusterSpec spec, HeldLock hold) throws IOException {
-        // What an overtaken holder began would be left, and gone on with after all that others have
-        // asked for since.
+        // An operation opened after losing the lock would later be resumed and override newer
+        // requests.
         hold.check();
         var journal = records.journal();
         var unfinished = journal.open();
@@ -200,7 +200,7 @@ public record ClusterContext(
                 openedAt);
     }
 
-    /// @param steady by which it waits; certificates are dated by the wall's
+    /// @param steady the clock for timeouts; certificates use the wall clock
     OperationRunner conductor(
             ClusterSpec spec,
             OperationRunner.ViewSupplier eyes,
@@ -228,13 +228,13 @@ public record ClusterContext(
                 listener);
     }
 
-    /// Whether the members that it makes are named in it.
+    /// Returns whether the intent bootstraps a cluster, and so names its members itself.
     private static boolean founds(Intent intent) {
         return intent instanceof Intent.Create || intent instanceof Intent.Restore;
     }
 
-    /// Whether it makes a cluster live on that was to be destroyed. One that was never founded, or
-    /// whose restore was never proven, must not.
+    /// Returns whether the intent cancels an interrupted destroy. That is not allowed if the
+    /// cluster never finished its bootstrap or restore verification.
     private boolean takesBack(Intent intent) throws IOException {
         return switch (intent) {
             case Intent.Start _, Intent.Reconcile _, Intent.Repair _ ->
@@ -252,9 +252,9 @@ public record ClusterContext(
         };
     }
 
-    /// To be called before anything is written for what is asked.
+    /// Checks that no interrupted operation blocks the request. Call it before writing anything.
     ///
-    /// @throws OperatorException when another operation was interrupted that has to be ended first
+    /// @throws OperatorException if another operation must be completed first
     public void requireFree(Intent asked) throws IOException {
         var unfinished =
                 records.journal().open().filter(operation -> !operation.intent().equals(asked));
@@ -268,8 +268,8 @@ public record ClusterContext(
         }
     }
 
-    /// An operation that was interrupted and is not what is asked now: whatever it left half done
-    /// is found by observation and finished or taken back on the way.
+    /// Closes an interrupted operation that differs from the request. The new operation observes
+    /// any partial changes and completes or reverts them.
     private void supersede(
             Journal journal, Optional<Operation> unfinished, Request request, HeldLock hold)
             throws IOException {
@@ -301,21 +301,21 @@ public record ClusterContext(
         return new OperatorException(
                 Failure.REFUSED,
                 ErrorCode.UNFINISHED,
-                "%s is not yet %s: operation %s of %s was interrupted"
-                        .formatted(name(), verb, operation.id(), operation.openedAt()),
+                "cluster %s is not fully %s: operation %s, started at %s, was interrupted"
+                        .formatted(name(), verb, operation.id(), Text.time(operation.openedAt())),
                 "Nothing was changed.",
                 operation.intent() instanceof Intent.Destroy && takesBack(new Intent.Reconcile())
-                        ? "quorate cluster destroy %1$s; or take it back: quorate cluster apply -c %1$s"
+                        ? "quorate cluster destroy %1$s  # to finish destroying it\nquorate cluster apply -c %1$s  # to keep the cluster"
                                 .formatted(name())
-                        : "run the command that began it again; or give it up: quorate cluster destroy %s"
+                        : "run the interrupted command again\nquorate cluster destroy %s  # to give up instead"
                                 .formatted(name()));
     }
 
     static void remember(Map<MemberId, Long> indexes, ClusterView view) {
         for (MemberView member : view.members()) {
             member.answered()
-                    .ifPresent(said ->
-                            indexes.merge(member.member().id(), said.appliedIndex(), Math::max));
+                    .ifPresent(status ->
+                            indexes.merge(member.member().id(), status.appliedIndex(), Math::max));
         }
     }
 }

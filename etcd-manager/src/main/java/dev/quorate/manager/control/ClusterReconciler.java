@@ -37,10 +37,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
-/// Watches over one cluster: looks, decides, and when there is something to do takes the cluster
-/// and does it, step by step, like a command. Between rounds it holds nothing.
+/// Monitors one cluster and repairs it automatically. When action is needed, it takes the cluster
+/// lock and runs an operation like any command. It holds no lock between rounds.
 public final class ClusterReconciler implements AutoCloseable {
-    /// As whom the daemon acts.
+    /// The user name recorded for the daemon's operations.
     public static final String PERSON = "daemon";
 
     private static final Duration NEVER = Duration.ofDays(3_650);
@@ -63,35 +63,34 @@ public final class ClusterReconciler implements AutoCloseable {
     private @Nullable Long unwellSince;
     private @Nullable Long withoutQuorumSince;
 
-    /// What a restore would bring back, as it was said when the quorum was lost: the archive may
-    /// still bring in what it has, and that is no other decision.
+    /// The recovery point as reported when quorum was lost. It is cached because the archiver may
+    /// still flush data, and a changed message would be logged as a new event.
     private String kept = "";
 
     private record Sight(ClusterSpec spec, Observer observer) {}
 
-    /// The daemon that this watcher is part of.
+    /// The daemon that runs this reconciler.
     public interface Watch {
-        /// @throws OperatorException when another daemon has taken over
+        /// @throws OperatorException if another daemon has taken over
         void check() throws IOException;
 
-        /// Whether to stop at the next boundary between two steps.
+        /// Returns whether to stop before the next step.
         boolean stopping();
 
-        /// How many clusters are watched beside each other.
+        /// Returns the number of clusters that the daemon monitors.
         int clusters();
 
-        /// What a restore would bring back, in words; empty when nobody knows.
+        /// Describes what a restore would recover, or returns an empty string if that is unknown.
         default String kept() throws IOException {
             return "";
         }
 
-        /// Who wants to know what is seen of this cluster.
         default ReconcileListener listener() {
             return ReconcileListener.NONE;
         }
     }
 
-    /// Where etcd's programs come from.
+    /// Provides the etcd binaries of a version.
     public interface Binaries {
         EtcdBinaries of(EtcdVersion version) throws IOException, InterruptedException;
     }
@@ -116,7 +115,7 @@ public final class ClusterReconciler implements AutoCloseable {
         this.unfinished = new InterruptedOperations(cluster.records(), clock, nanos);
     }
 
-    /// @param works its connections are closed with the watcher
+    /// @param works its connections are closed with the reconciler
     public static ClusterReconciler over(ClusterContext works, Watch watch, Binaries binaries)
             throws IOException {
         return new ClusterReconciler(
@@ -129,9 +128,9 @@ public final class ClusterReconciler implements AutoCloseable {
                 EventRecorder.of(works.records(), watch.listener()));
     }
 
-    /// One look, and everything that follows from it.
+    /// Observes the cluster once and acts on the result.
     ///
-    /// @return how long to pause before the next
+    /// @return the delay before the next round
     public Duration round() throws IOException, InterruptedException {
         watch.check();
         var state = cluster.record().state();
@@ -139,9 +138,9 @@ public final class ClusterReconciler implements AutoCloseable {
             notes.standing(List.of(), clock.instant());
             notes.waiting(
                     switch (state) {
-                        case BOOTSTRAPPING -> "it is not yet founded";
-                        case DESTROYING -> "it is being destroyed";
-                        case DESTROYED -> "it is destroyed";
+                        case BOOTSTRAPPING -> "the cluster has not finished bootstrapping";
+                        case DESTROYING -> "the cluster is being destroyed";
+                        case DESTROYED -> "the cluster has been destroyed";
                         case ACTIVE -> throw new IllegalStateException("active");
                     },
                     clock.instant(),
@@ -161,9 +160,7 @@ public final class ClusterReconciler implements AutoCloseable {
                 unfinished.next(
                         operations,
                         left -> decision instanceof Proceed && standing(left.id()).isPresent());
-        // While somebody is waited for who may serve in a moment, what is said of the others
-        // changes
-        // with that.
+        // Keep the previous reports during an active wait, because they depend on its outcome.
         if (!(decision instanceof Wait wait) || wait.idle()) {
             counsel.standing().ifPresent(all -> notes.standing(all, clock.instant()));
         }
@@ -187,7 +184,7 @@ public final class ClusterReconciler implements AutoCloseable {
         return since == null ? nanos.getAsLong() : since;
     }
 
-    /// What would be tried now, as [FailureBackoff] knows it.
+    /// Returns the [FailureBackoff] key of the next attempt.
     private static Optional<String> aim(Decision decision, Optional<Operation> resumed) {
         var adopted = resumed.filter(operation -> !InterruptedOperations.own(operation));
         return adopted.isPresent()
@@ -201,7 +198,7 @@ public final class ClusterReconciler implements AutoCloseable {
         return setback.standing(aim, memory.ailments());
     }
 
-    /// Says a failure that kept a round from being done.
+    /// Records an error that aborted a round.
     public void say(OperatorException problem) throws IOException {
         notes.refused(problem.code().name(), problem.problem(), problem.remedy(), clock.instant());
     }
@@ -218,7 +215,7 @@ public final class ClusterReconciler implements AutoCloseable {
         var quorum =
                 view.quorum().held()
                         && view.membership().filter(list -> list.confirmed()).isPresent();
-        // Where nobody runs there is no election yet.
+        // The election timeout starts only once a member is running.
         withoutQuorumSince =
                 quorum || view.hosts().stream().noneMatch(HostView::running)
                         ? null
@@ -246,13 +243,15 @@ public final class ClusterReconciler implements AutoCloseable {
         }
     }
 
-    /// The same with the etcd that members were last started with. No line in a file changes it: an
-    /// older one does not start on their data, and a newer one changes that for good.
+    /// Returns the spec with the version that the members were last started with. Editing the file
+    /// must not change the version: an older etcd cannot start from their data, and a newer one
+    /// would change it irreversibly.
     private ClusterSpec onItsEtcd(ClusterSpec written) {
         return journal.started().map(written::withVersion).orElse(written);
     }
 
-    /// Where nothing is to be done, it is said at least that another etcd was written down.
+    /// Decides the next action. If there is none, also reports a version that was changed in the
+    /// spec file.
     private PlanResult decide(ClusterSpec written, ClusterSpec spec, ClusterView view)
             throws IOException {
         var counsel = decide(spec, view);
@@ -266,7 +265,7 @@ public final class ClusterReconciler implements AutoCloseable {
 
     private PlanResult decide(ClusterSpec spec, ClusterView view) throws IOException {
         var now = clock.instant();
-        // An election has its time also where something else has been amiss for days.
+        // An election gets its full timeout, even if the cluster has been degraded for days.
         var since = withoutQuorumSince == null ? unwellSince : withoutQuorumSince;
         var begun = since == null ? now : now.minus(Duration.ofNanos(nanos.getAsLong() - since));
         var history = recallOf("", new Intent.Repair(), begun, begun).with(List.of(), now);
@@ -308,7 +307,7 @@ public final class ClusterReconciler implements AutoCloseable {
             var wanted = resumed.flatMap(Operation::members).map(spec::withMembers).orElse(spec);
             var ended = run(spec, wanted, request, hold, programs);
             unfinished.taken();
-            // Whole again is not all that there is to say: the next look tells.
+            // Do not report the cluster as healthy yet. The next round may find other problems.
             if (ended.end().filter(end -> !(end instanceof Converged)).isPresent()) {
                 note(ended.end().get());
             }
@@ -323,7 +322,7 @@ public final class ClusterReconciler implements AutoCloseable {
         }
     }
 
-    /// Whether somebody has held the cluster since it was looked at, and wants something else now.
+    /// Returns whether the spec or the journal has changed since the decision.
     private boolean outdated(ClusterSpec decidedFor) throws IOException {
         return !onItsEtcd(cluster.spec()).equals(decidedFor)
                 || !cluster.records().journal().stamp().equals(journalStamp);
@@ -333,12 +332,15 @@ public final class ClusterReconciler implements AutoCloseable {
         return cluster.records()
                 .locks()
                 .takeYielding(
-                        Role.OPERATION, resumed.map(Operation::command).orElse("healing"), PERSON);
+                        Role.OPERATION,
+                        resumed.map(Operation::command).orElse("automatic repair"),
+                        PERSON);
     }
 
     private Duration giveWay(Holder holder) throws IOException {
         notes.waiting(
-                "%s by %s has the cluster".formatted(holder.what(), holder.person()),
+                "waiting for the cluster lock, held by %2$s (%1$s)"
+                        .formatted(holder.what(), holder.person()),
                 clock.instant(),
                 Optional.empty());
         return pace.untilNext(false, watch.clusters());
@@ -346,7 +348,7 @@ public final class ClusterReconciler implements AutoCloseable {
 
     private Duration leave(Operation operation) throws IOException {
         notes.waiting(
-                "%s by %s was ended in the middle; it is gone on with in a few seconds"
+                "resuming an interrupted operation in a few seconds: %s (started by %s)"
                         .formatted(operation.command(), operation.person()),
                 clock.instant(),
                 Optional.empty());
@@ -356,19 +358,16 @@ public final class ClusterReconciler implements AutoCloseable {
     private static Request request(Decision decision, Optional<Operation> resumed) {
         if (resumed.isPresent() && !InterruptedOperations.own(resumed.get())) {
             return new Request(
-                    resumed.get().intent(),
-                    "goes on with: " + resumed.get().command(),
-                    PERSON,
-                    NEVER);
+                    resumed.get().intent(), "resume: " + resumed.get().command(), PERSON, NEVER);
         }
         var why =
                 decision instanceof Proceed proceed
                         ? "%s: %s".formatted(proceed.step().summary(), proceed.reason())
-                        : "goes on with what was interrupted";
-        return new Request(new Intent.Repair(), "heal: " + why, PERSON, NEVER);
+                        : "resume the interrupted repair";
+        return new Request(new Intent.Repair(), "repair: " + why, PERSON, NEVER);
     }
 
-    /// @param wanted the specification with the number of voters that was asked for
+    /// @param wanted the spec with the requested number of voters
     private Ended run(
             ClusterSpec spec,
             ClusterSpec wanted,
@@ -417,7 +416,8 @@ public final class ClusterReconciler implements AutoCloseable {
             @Override
             public boolean over() throws IOException {
                 check();
-                // Orders of persons end by the wall clock: with the next look that holds again.
+                // Maintenance windows use the wall clock, so after a jump the next round must
+                // reevaluate them.
                 return watch.stopping()
                         || Clock.wasSet(steady.instant(), clock.instant())
                         || cluster.records().locks().claimant(Role.OPERATION).isPresent()
@@ -451,7 +451,8 @@ public final class ClusterReconciler implements AutoCloseable {
         }
     }
 
-    /// The loss is said whatever else cannot be read.
+    /// Describes the recovery point. Errors are ignored, so that the loss of quorum is always
+    /// reported.
     private String kept() {
         try {
             var text = watch.kept();

@@ -36,8 +36,8 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// The clusters of one home: finds them, and gives new ones their record and certificates. Founding
-/// their members is an operation like any other.
+/// Finds the clusters in a state directory, and creates the record and certificates of new ones.
+/// Bootstrapping the members is a separate operation.
 public final class ClusterRegistry {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterRegistry.class);
 
@@ -45,14 +45,14 @@ public final class ClusterRegistry {
     private final InstantSource clock;
     private final RandomGenerator ids;
 
-    /// @param ids a secure source: incarnations keep old members out of new clusters
+    /// @param ids a secure random source, because incarnations keep old members out of new clusters
     public ClusterRegistry(StateDirectory home, InstantSource clock, RandomGenerator ids) {
         this.home = home;
         this.clock = clock;
         this.ids = ids;
     }
 
-    /// @throws OperatorException [Failure#NOT_FOUND] when this home has no such cluster
+    /// @throws OperatorException [Failure#NOT_FOUND] if the cluster does not exist
     public Cluster open(String name) throws IOException {
         var known =
                 home.cluster(name)
@@ -60,16 +60,17 @@ public final class ClusterRegistry {
                                 new OperatorException(
                                         Failure.NOT_FOUND,
                                         ErrorCode.NO_SUCH_CLUSTER,
-                                        "no cluster '%s' in %s".formatted(name, home.root()),
+                                        "cluster \"%s\" not found in %s"
+                                                .formatted(name, home.root()),
                                         "Nothing was changed.",
                                         "quorate cluster list"));
         return Cluster.open(home, known, clock);
     }
 
-    /// Whose backups somebody means by a name: those that a destroyed cluster has left, also while
-    /// it is being brought back under its own, and when that was given up.
+    /// Returns the cluster whose backups a name refers to. While a restore under the same name is
+    /// unfinished or abandoned, that is the destroyed predecessor.
     ///
-    /// @param known is closed when it is another
+    /// @param known closed if a different cluster is returned
     public Cluster withBackups(Cluster known) throws IOException {
         if (!neverServed(known.state())) {
             return known;
@@ -90,8 +91,8 @@ public final class ClusterRegistry {
         return Cluster.open(home, before.get(), clock);
     }
 
-    /// Whether it was to be made from one of the same name, and never was proven to be it. What an
-    /// escrow brings back has no journal.
+    /// Returns whether the cluster is a restore of a predecessor with the same name that never
+    /// passed verification. A cluster recovered from an escrow has no journal.
     private static boolean neverServed(FileClusterState cluster) throws IOException {
         var record = cluster.record();
         return record.origin().startsWith(cluster.name() + "/")
@@ -102,11 +103,11 @@ public final class ClusterRegistry {
                                         .noneMatch(Operation::fulfilled)));
     }
 
-    /// The specifications of all clusters that are not destroyed, those of drills included: who
-    /// owns which ports and directories.
+    /// Returns the specs of all clusters that are not destroyed, including drills. They show which
+    /// ports and directories are taken.
     ///
-    /// @throws OperatorException when one cannot be read: while its members are down, nothing else
-    ///   tells which ports are theirs
+    /// @throws OperatorException if a spec is unreadable, because nothing else shows the ports of
+    ///   stopped members
     public List<ClusterSpec> specifications() throws IOException {
         var specs = new ArrayList<ClusterSpec>();
         for (var name : home.clusters()) {
@@ -124,15 +125,15 @@ public final class ClusterRegistry {
         return new OperatorException(
                 unreadable.failure(),
                 unreadable.code(),
-                "new members could take the ports of cluster %s, which nobody can tell: %s"
+                "cannot choose free ports: the ports of cluster %s are unknown: %s"
                         .formatted(cluster, unreadable.problem()),
                 "Nothing was changed.",
-                unreadable.remedy() + "; or choose hosts and ports yourself, in a file: -f FILE",
+                unreadable.remedy() + "\nor specify the hosts and ports yourself with -f FILE",
                 unreadable);
     }
 
-    /// The same without those that cannot be read, for members that are gone in minutes: such a
-    /// cluster has none of its own started meanwhile.
+    /// Like [#specifications], but skips unreadable specs. This is safe for short-lived members,
+    /// because a cluster with an unreadable spec cannot start its own.
     public List<ClusterSpec> readableSpecifications() throws IOException {
         return Stream.concat(
                         home.clusters().stream().flatMap(name -> ifReadable(name).stream()),
@@ -146,7 +147,7 @@ public final class ClusterRegistry {
             try {
                 specs.addAll(new ClusterRegistry(drill, clock, ids).readableSpecifications());
             } catch (IOException | UncheckedIOException | NoSuchElementException over) {
-                LOG.debug("a drill has ended while it was looked at", over);
+                LOG.debug("a drill finished while its spec was being read", over);
             }
         }
         return specs;
@@ -159,9 +160,9 @@ public final class ClusterRegistry {
                 : Optional.of(new SpecReader(home.store()).readOwn(cluster.specFile()).orThrow());
     }
 
-    /// Replaces the specification of a cluster; the next operation converges on it.
+    /// Replaces a cluster's spec. The next operation reconciles the cluster with it.
     ///
-    /// @throws OperatorException [Failure#BUSY] when another cluster has got a port of a new host
+    /// @throws OperatorException [Failure#BUSY] if another cluster has taken a new host's port
     ///   since it was chosen
     public void change(Cluster cluster, ClusterSpec wanted) throws IOException {
         try (var _ = home.choosingPorts()) {
@@ -188,16 +189,16 @@ public final class ClusterRegistry {
                 throw new OperatorException(
                         Failure.BUSY,
                         ErrorCode.CONFLICT,
-                        "a port of the new host %s belongs to cluster %s"
+                        "cannot add host %s: one of its ports is used by cluster %s"
                                 .formatted(taken.get().name(), other),
-                        "Nothing was changed by this command.",
-                        "run the same command again: it chooses other ports; in a file, write"
-                                + " others");
+                        "Nothing was changed.",
+                        "run the same command again to choose other ports, or change the ports in"
+                                + " your spec file");
             }
         }
     }
 
-    /// One that cannot be read keeps no other from being changed.
+    /// Returns empty for an unreadable spec, which must not block changes to other clusters.
     private Optional<ClusterSpec> ifReadable(String cluster) {
         try {
             return specification(cluster);
@@ -205,18 +206,20 @@ public final class ClusterRegistry {
             LOG.atWarn()
                     .addKeyValue("cluster", cluster)
                     .addKeyValue("problem", unreadable.getMessage())
-                    .log("its ports are not known, and could be those of a new host");
+                    .log(
+                            "cannot check for port conflicts with this cluster: its spec is"
+                                    + " unreadable");
             return Optional.empty();
         }
     }
 
-    /// Records a new cluster, or finds the record of one whose founding was interrupted. One that
-    /// was refused before its first step gets the specification that is asked for now.
+    /// Registers a new cluster, or reopens one whose bootstrap was interrupted. If the earlier
+    /// attempt took no step, the new spec replaces the old one.
     ///
-    /// @param origin the backup that its data comes from; empty for a new cluster
-    /// @param authorities certificate authorities to use, instead of new ones
-    /// @throws OperatorException when it was recorded with others: clients that trust these could
-    ///   not use it
+    /// @param origin the backup to restore; empty for a new cluster
+    /// @param authorities existing CAs to use instead of new ones
+    /// @throws OperatorException if the cluster was registered with different CAs, which clients
+    ///   would not trust
     public Cluster prepare(ClusterSpec asked, String origin, Optional<Path> authorities)
             throws IOException {
         var spec = withPlaceForBackups(asked);
@@ -238,7 +241,7 @@ public final class ClusterRegistry {
                 if (authorities.isPresent()) {
                     ClusterPki.requireUsable(authorities.get(), clock.instant());
                 }
-                // Clients of the destroyed one are to trust the new one, whose place is the same.
+                // The CAs may be in the destroyed cluster's directory, which is about to be moved.
                 var given =
                         authorities.isEmpty()
                                 ? authorities
@@ -254,13 +257,13 @@ public final class ClusterRegistry {
         }
     }
 
-    /// Where a real path leads within a directory; empty where it does not.
+    /// Returns a real path relative to a directory, or empty if it is outside.
     private static Optional<Path> within(Optional<Path> path, Path directory) throws IOException {
         var root = directory.toRealPath();
         return path.filter(place -> place.startsWith(root)).map(root::relativize);
     }
 
-    /// @throws OperatorException when a cluster of this name was founded and not destroyed
+    /// @throws OperatorException if a cluster with this name is active or being destroyed
     public void requireNoneAlive(String name) throws IOException {
         var known = home.cluster(name);
         if (known.isPresent()) {
@@ -271,8 +274,8 @@ public final class ClusterRegistry {
         }
     }
 
-    /// Where backups go by default, an earlier cluster of the same name may have left its own,
-    /// which are never mixed with others.
+    /// Chooses another backup directory if an earlier cluster with the same name has backups in the
+    /// default one. Backups of different clusters are never mixed.
     private ClusterSpec withPlaceForBackups(ClusterSpec spec) {
         var place = home.storeFor(spec.name());
         return spec.backup().store().isPresent() || place.equals(home.store())
@@ -280,9 +283,9 @@ public final class ClusterRegistry {
                 : spec.withStore(new StoreAddress.Directory(place));
     }
 
-    /// What a file says of a cluster that has got such a place, and that the file does not name.
+    /// Keeps an automatically chosen backup directory if the new spec does not name a store.
     ///
-    /// @param known its specification
+    /// @param known the current spec
     public ClusterSpec keepingItsPlace(ClusterSpec read, ClusterSpec known) {
         var given =
                 known.backup()
@@ -331,8 +334,8 @@ public final class ClusterRegistry {
                 clock.instant());
     }
 
-    /// Fresh and random: etcd derives cluster and member ids from it, so members of an earlier life
-    /// of this cluster cannot take part in this one.
+    /// Generates a random cluster token. etcd derives the cluster and member IDs from it, so
+    /// members of an earlier incarnation cannot join.
     private String incarnation(String name) {
         var random = new byte[8];
         ids.nextBytes(random);
@@ -343,12 +346,12 @@ public final class ClusterRegistry {
         return new OperatorException(
                 Failure.REFUSED,
                 ErrorCode.CLUSTER_EXISTS,
-                "a cluster '%s' exists already".formatted(name),
+                "cluster \"%s\" already exists".formatted(name),
                 "Nothing was changed.",
-                "choose another name; these are taken: quorate cluster list");
+                "quorate cluster list  # then choose another name");
     }
 
-    /// The first members of a new cluster: on the first hosts of its specification.
+    /// Places the initial members on the first hosts in the spec.
     public static List<Placement> placements(ClusterSpec spec) {
         return IntStream.range(0, spec.members())
                 .mapToObj(

@@ -16,11 +16,11 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
 
-/// What a watch remembers of one cluster beyond the last look, on disk as well, so that a daemon
-/// that was killed goes on with it: what members suffer from, and how far each was ever seen.
+/// Tracks and persists the member conditions and highest applied indexes of one cluster, so that
+/// they survive a daemon restart.
 ///
-/// It is written when a suffering begins or ends, then the more rarely the longer it lasts: what a
-/// crash can lose of a grace is a tenth of it.
+/// Conditions are written when they begin or end, and less often the longer they last. A crash
+/// loses at most a tenth of the elapsed grace period.
 final class ConditionTracker {
     private static final Logger LOG = LoggerFactory.getLogger(ConditionTracker.class);
     private static final Duration WRITE_MIN = Duration.ofSeconds(1);
@@ -46,12 +46,13 @@ final class ConditionTracker {
         this.indexesWritten = lastLook;
     }
 
-    /// @param nanos a clock that never jumps
+    /// @param nanos a monotonic clock
     static ConditionTracker of(ClusterState home, LongSupplier nanos) throws IOException {
         return new ConditionTracker(home, nanos, ailments(home));
     }
 
-    /// A record that cannot be read makes every grace begin anew, which is safe.
+    /// Reads the stored conditions. If they are unreadable, all grace periods restart, which is
+    /// safe.
     static Map<MemberId, MemberCondition> ailments(ClusterState home) throws IOException {
         try {
             return home.ailments();
@@ -59,7 +60,7 @@ final class ConditionTracker {
             LOG.atWarn()
                     .addKeyValue("cluster", home.name())
                     .addKeyValue("problem", damaged.problem())
-                    .log("what members suffered from is not known; graces begin anew");
+                    .log("cannot read the member conditions; grace periods restart");
             return Map.of();
         }
     }
@@ -68,7 +69,7 @@ final class ConditionTracker {
         return ailments;
     }
 
-    /// @param view begun after [#recall]
+    /// @param view an observation started after [#recall]
     void see(ClusterView view) throws IOException {
         var now = nanos.getAsLong();
         ailments =
@@ -88,10 +89,10 @@ final class ConditionTracker {
         }
     }
 
-    /// Reads how far members were, once, and before they are looked at: somebody else may write
-    /// down meanwhile how far they have come since, and they would seem to be set back.
+    /// Loads the applied indexes once, before the first observation. Indexes that another process
+    /// records later would look like a rollback.
     ///
-    /// @throws OperatorException when nobody can read it
+    /// @throws OperatorException if the file is unreadable
     void recall() throws IOException {
         if (!recalled) {
             knownOnDisk = Map.copyOf(home.appliedIndexes());
@@ -117,7 +118,7 @@ final class ConditionTracker {
                 });
     }
 
-    /// Of an idle cluster nothing changes, and nothing is written.
+    /// Writes the indexes if they have changed, so that an idle cluster causes no writes.
     void writeIndexes() throws IOException {
         indexesWritten = nanos.getAsLong();
         if (!indexes.equals(knownOnDisk)) {
@@ -126,18 +127,19 @@ final class ConditionTracker {
         }
     }
 
-    /// Writes down how far members were seen, and never less than somebody else has written.
+    /// Writes the applied indexes without lowering any that another process has recorded.
     ///
-    /// @param indexes are raised to what is known on disk
+    /// @param indexes raised to the stored values
     static void write(ClusterState home, Map<MemberId, Long> indexes) throws IOException {
         try {
             home.appliedIndexes().forEach((id, index) -> indexes.merge(id, index, Math::max));
         } catch (OperatorException damaged) {
-            // What it said is known here, and what a command has added is seen here as well.
+            // This process has the previous contents, and observes any progress that a command
+            // recorded.
             LOG.atWarn()
                     .addKeyValue("cluster", home.name())
                     .addKeyValue("problem", damaged.problem())
-                    .log("how far members were is written anew");
+                    .log("rewriting the unreadable file of applied indexes");
         }
         home.writeAppliedIndexes(indexes);
     }

@@ -5,9 +5,9 @@ import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Proceed;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Decision.Wait;
+import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterState;
 import dev.quorate.manager.state.ReconcileStatus;
-import dev.quorate.manager.state.file.EventLog;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -20,16 +20,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Says what a watch decides, in the log and in the history: once when it begins and once when it
-/// ends, however often it is decided alike in between, however often the daemon is restarted, and
-/// whatever it does to the cluster meanwhile.
+/// Writes the daemon's decisions to the log and the event log. Each decision is recorded once when
+/// it begins and once when it ends, regardless of repetitions, daemon restarts and steps in
+/// between.
 final class EventRecorder {
     private static final Logger LOG = LoggerFactory.getLogger(EventRecorder.class);
     private static final String DAEMON = "daemon";
 
-    /// A member that serves by turns, as on a slow disk, would fill the history with waits for it:
-    /// when one follows the last within so much time, it is over after [#CALM] without another.
-    /// Beside a refusal it is over with its turn, and those that follow are not said.
+    /// Suppresses flapping, such as a member on a slow disk. If a wait recurs within this time, it
+    /// ends only after [#CALM] without another. While a refusal is in effect, the wait ends
+    /// immediately and later waits are not recorded.
     private static final Duration RELAPSE = Duration.ofMinutes(1);
 
     private static final Duration CALM = Duration.ofSeconds(10);
@@ -51,7 +51,7 @@ final class EventRecorder {
         return new EventRecorder(home, listener);
     }
 
-    /// What stands whatever is done next. While that cannot be told, what was told last stands.
+    /// Sets the outstanding refusals and waits. They remain in effect until the next call.
     void standing(List<Decision> decisions, Instant now) {
         standing =
                 Optional.of(
@@ -104,7 +104,7 @@ final class EventRecorder {
         say(note("waiting", "", text, "", now, until));
     }
 
-    /// Waits for what may come in a moment, and be gone in the next.
+    /// Records a wait for a condition that may be short-lived or flapping.
     void awaiting(String text, Instant now, Instant until) throws IOException {
         var restless = restlessAt != null;
         if (restless || within(RELAPSE, settledSince, now)) {
@@ -138,8 +138,8 @@ final class EventRecorder {
         return ReconcileStatus.of(kind, code, text, remedy, now, until);
     }
 
-    /// What was said last is read anew each time: a daemon that was frozen may have written its own
-    /// after another had taken over.
+    /// Records a decision. The previous status is read from disk each time, because a frozen daemon
+    /// may have overwritten it after another took over.
     private void say(ReconcileStatus decided) throws IOException {
         var now = decided.since();
         var before = home.watchNote();
@@ -156,7 +156,7 @@ final class EventRecorder {
             return;
         }
         if (before.isEmpty()) {
-            // One that was damaged meanwhile does not tell what is over now.
+            // The status file is missing or corrupt, so end all open events.
             for (var lasting : home.lasting()) {
                 home.enter(lasting.ended(now));
             }
@@ -174,24 +174,25 @@ final class EventRecorder {
         }
     }
 
-    /// As it was said first, where it was said.
+    /// Returns the earlier report of the same status, if any, to keep its start time.
     private static ReconcileStatus first(List<ReconcileStatus> known, ReconcileStatus note) {
         return known.stream()
                 .filter(note::says)
                 .findFirst()
-                .map(said -> said.over(note.since()) ? note.since(said.since()) : said)
+                .map(reported ->
+                        reported.over(note.since()) ? note.since(reported.since()) : reported)
                 .orElse(note);
     }
 
     private static List<ReconcileStatus> without(
             List<ReconcileStatus> notes, Stream<ReconcileStatus> others) {
-        var said = others.toList();
-        return notes.stream().filter(note -> said.stream().noneMatch(note::says)).toList();
+        var reported = others.toList();
+        return notes.stream().filter(note -> reported.stream().noneMatch(note::says)).toList();
     }
 
     private void end(ReconcileStatus note, Instant now) throws IOException {
         if (entered(note)) {
-            log(note, "over: ");
+            log(note, "ended: ");
             home.enter(entry(note).ended(now));
         }
     }
@@ -200,11 +201,11 @@ final class EventRecorder {
         return note.kind().equals("waiting") || refusal(note);
     }
 
-    private static EventLog.Entry entry(ReconcileStatus note) {
+    private static ClusterEvent entry(ReconcileStatus note) {
         return refusal(note)
-                ? EventLog.Entry.refusal(
+                ? ClusterEvent.refusal(
                         note.since(), note.code(), note.text(), note.remedy(), DAEMON)
-                : EventLog.Entry.of(note.since(), "wait", note.text(), DAEMON);
+                : ClusterEvent.of(note.since(), "wait", note.text(), DAEMON);
     }
 
     private void log(ReconcileStatus note, String prefix) {

@@ -20,12 +20,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
 
-/// What a watch could not do last, and until when it does not try it again.
+/// Delays the daemon's retries of a failed step, with exponential backoff.
 ///
-/// Where etcd's users and roles deny a change, or a host refuses a step, a person has to act, and
-/// may come in a month: each try is written down, so they become rare. A load that keeps etcd from
-/// answering in time may be over at any moment. Once members suffer from something else, it is
-/// tried at once.
+/// A step that etcd or a host rejects needs an operator, who may take weeks. Every attempt is
+/// journaled, so the backoff is long. A timeout under load may clear at any time, so its backoff is
+/// short. Any change in member conditions allows an immediate retry.
 final class FailureBackoff {
     private static final Duration PAUSE_FIRST = Duration.ofSeconds(1);
     private static final Duration REFUSED_MAX = Duration.ofHours(1);
@@ -34,8 +33,8 @@ final class FailureBackoff {
     private final LongSupplier nanos;
     private @Nullable Last last;
 
-    /// @param aims the step that failed, in words, and the operation that it was part of
-    /// @param until by the clock that never jumps
+    /// @param aims the summary of the failed step and the ID of its operation
+    /// @param until the end of the backoff, on the monotonic clock
     private record Last(
             Set<String> aims,
             Map<MemberId, MemberCondition.Kind> suffering,
@@ -43,12 +42,12 @@ final class FailureBackoff {
             Duration pause,
             long until) {}
 
-    /// @param nanos a clock that never jumps
+    /// @param nanos a monotonic clock
     FailureBackoff(LongSupplier nanos) {
         this.nanos = nanos;
     }
 
-    /// A run has given up at a step; what else may end one is no setback.
+    /// Records that a run gave up on a step. Other failures cause no backoff.
     void met(
             Journal.Writer run,
             OperatorException problem,
@@ -83,7 +82,7 @@ final class FailureBackoff {
                         nanos.getAsLong() + pause.toNanos());
     }
 
-    /// What else there is to do is done on a host.
+    /// Returns whether the step is an etcd call. All other steps act on a host.
     private static boolean asksEtcd(PlanStep step) {
         return step.changesMembership() || step instanceof MoveLeader;
     }
@@ -100,9 +99,9 @@ final class FailureBackoff {
         return kinds;
     }
 
-    /// Why this would fail again, for as long as it is not tried.
+    /// Returns the last error while the backoff is in effect.
     ///
-    /// @param aim a step in words, or the id of an operation
+    /// @param aim a step's summary or an operation ID
     Optional<OperatorException> standing(String aim, Map<MemberId, MemberCondition> ailments) {
         return Optional.ofNullable(last)
                 .filter(known -> known.aims().contains(aim))
@@ -115,7 +114,7 @@ final class FailureBackoff {
         return last != null;
     }
 
-    /// Something else was done, or nothing is left to be done.
+    /// Clears the backoff after another step has succeeded or no step is needed.
     void over() {
         last = null;
     }

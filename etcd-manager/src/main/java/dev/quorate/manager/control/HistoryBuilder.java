@@ -17,17 +17,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// What the planner has to know of the past.
+/// Builds the [ClusterHistory] for a decision.
 ///
-/// @param journal of all operations of the cluster, the open one included
-/// @param appliedIndexes the highest applied index ever seen of each member
-/// @param incarnation the create or restore to which the running cluster goes back
+/// @param journal the summary of all operations, including the open one
+/// @param appliedIndexes the highest applied index observed for each member
+/// @param incarnation identifies the create or restore that the running cluster descends from
 record HistoryBuilder(
         JournalSummary journal, Map<MemberId, Long> appliedIndexes, String incarnation) {
-    /// @param begun when this run of the operation began: waiting never counts from before it
-    /// @param written what this run has added to the journal
-    /// @param ailments what members suffer from, as the watch has seen it
-    /// @param orders what persons told the watch to leave alone
+    /// @param begun the start of this run; timeouts never count from an earlier time
+    /// @param written the entries that this run has added to the journal
+    /// @param ailments the member conditions observed by the daemon
+    /// @param orders the pause and maintenance settings
     ClusterHistory with(
             String id,
             Intent intent,

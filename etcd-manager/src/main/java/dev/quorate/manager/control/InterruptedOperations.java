@@ -16,10 +16,9 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
-/// What was begun and not ended, and which of it a watch goes on with.
+/// Finds interrupted operations and decides which one the daemon resumes.
 final class InterruptedOperations {
-    /// A command that was ended in the middle is left to its person for so long before the daemon
-    /// goes on with it.
+    /// The time an operator has to resume an interrupted command before the daemon does.
     private static final Duration ADOPTED_AFTER = Duration.ofSeconds(5);
 
     private final ClusterState records;
@@ -28,7 +27,7 @@ final class InterruptedOperations {
     private @Nullable Long leftSince;
     private Optional<Operation> left = Optional.empty();
 
-    /// @param nanos a clock that never jumps
+    /// @param nanos a monotonic clock
     InterruptedOperations(ClusterState records, InstantSource clock, LongSupplier nanos) {
         this.records = records;
         this.clock = clock;
@@ -39,9 +38,9 @@ final class InterruptedOperations {
         return operation.intent() instanceof Intent.Repair;
     }
 
-    /// The daemon's own operation, or one that its person has left.
+    /// Returns the operation to resume: the daemon's own, or one that an operator has abandoned.
     ///
-    /// @param hopeless whether something else can be done, and this cannot
+    /// @param hopeless selects an operation that is backing off while other work is possible
     Optional<Operation> next(List<Operation> operations, Predicate<Operation> hopeless)
             throws IOException {
         var open =
@@ -61,18 +60,19 @@ final class InterruptedOperations {
         return Optional.empty();
     }
 
-    /// What [#next] has found too early to go on with. To begin something else would end it.
+    /// Returns the operation that [#next] found too recent to resume. Starting another operation
+    /// would supersede it.
     Optional<Operation> left() {
         return left;
     }
 
-    /// Somebody goes on with it: whoever leaves it again has as much time as before.
+    /// Restarts the delay after an operation has been resumed.
     void taken() {
         leftSince = null;
     }
 
-    /// Whether a person's operation was ended in the middle, by a kill or when its time was over,
-    /// in a way that leaves the cluster weaker until somebody goes on with it.
+    /// Returns whether an operator's command was killed or timed out long enough ago, and leaves
+    /// the cluster weakened until it is resumed.
     private boolean abandoned(Operation operation) throws IOException {
         if (!weakens(operation.intent()) || heldBack() || holder().isPresent()) {
             leftSince = null;
@@ -101,13 +101,13 @@ final class InterruptedOperations {
         };
     }
 
-    /// Whether a person has told to leave something alone. What persons ask for heeds no such
-    /// order, so nobody but a person goes on with it then.
+    /// Returns whether a pause or maintenance window is in effect. Operator commands ignore those,
+    /// so the daemon must not resume such a command in the meantime.
     boolean heldBack() throws IOException {
         return records.orders().stand(clock.instant());
     }
 
-    /// Who has the cluster, or is about to take it.
+    /// Returns the process that holds the cluster lock or is waiting for it.
     Optional<Holder> holder() throws IOException {
         var holds = records.locks();
         var claimant = holds.claimant(Role.OPERATION);

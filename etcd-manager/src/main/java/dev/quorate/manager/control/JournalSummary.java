@@ -24,8 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// What a journal tells, folded entry by entry. A journal grows seldom and is asked all the time:
-/// its fold is kept, and goes on with what is written while an operation runs.
+/// Summarizes a journal for the planner. The journal is read often and changes rarely, so the
+/// summary is cached and extended as an operation writes entries.
 final class JournalSummary {
     private static final int NUMBER_DIGITS_MAX = 9;
 
@@ -46,8 +46,8 @@ final class JournalSummary {
         this.foundersMax = foundersMax;
     }
 
-    /// In the order in which they were begun, which their epochs tell: their ids are times, and
-    /// somebody may have set the clock back in between.
+    /// Summarizes operations in epoch order. Their IDs are timestamps, which are unreliable if the
+    /// clock was set back.
     ///
     /// @param operations all operations of the cluster
     static JournalSummary of(List<Operation> operations) {
@@ -70,16 +70,15 @@ final class JournalSummary {
         return fold;
     }
 
-    /// The lines of an operation without those that came late, from a process that was suspended
-    /// while it wrote: to whoever took over it had ended, and its last word would take back what
-    /// that one has done since.
+    /// Drops late entries from a process that was suspended and lost the lock. They would otherwise
+    /// undo what the next lock holder has done.
     private static List<JournalEntry> inTurn(List<JournalEntry> entries) {
         var inTurn = new ArrayList<JournalEntry>();
         var heard = new HashSet<Long>();
         for (var entry : entries) {
             var last = inTurn.isEmpty() ? entry : inTurn.getLast();
             var isNew = heard.add(entry.epoch());
-            // Epochs begin anew where the records of who may act were lost; the numbers go on.
+            // Epochs restart if the lock files are lost, but sequence numbers continue.
             if (entry.epoch() >= last.epoch() || (isNew && entry.seq() > last.seq())) {
                 inTurn.add(entry);
             }
@@ -87,7 +86,7 @@ final class JournalSummary {
         return inTurn;
     }
 
-    /// The fold of the same journal with more in it; this one stays as it is.
+    /// Returns a copy that includes the given entries.
     JournalSummary with(Intent intent, List<JournalEntry> written) {
         if (written.isEmpty()) {
             return this;
@@ -120,12 +119,12 @@ final class JournalSummary {
         }
     }
 
-    /// An addition whose answer was lost is kept as well: what it may have left is ours. One that
-    /// failed otherwise has left nothing.
+    /// Tracks requests to add a learner. A request with an unknown outcome is kept, because it may
+    /// have added one. Any other failed request is dropped.
     ///
-    /// etcd's calls carry no fencing token. Once a later holder has changed the membership, on a
-    /// view that did not show what such a call asked for, it explains nothing any more: what it
-    /// leaves then has come late.
+    /// etcd's calls have no fencing token. If a later lock holder changes the membership without
+    /// having seen the requested learner, the request is dropped, and a learner that appears
+    /// afterward counts as unexpected.
     private void join(JournalEntry entry, PlanStep step) {
         if (entry.type() == Type.INTENT && step.changesMembership()) {
             joins.removeIf(asked -> !asked.answered() && asked.epoch() < entry.epoch());
@@ -168,8 +167,8 @@ final class JournalSummary {
         return failed.reason().startsWith(MembershipChanger.ANSWER_LOST);
     }
 
-    /// The name of a call whose answer was lost is used up even when it explains nothing any more:
-    /// it may come late. That of one that failed otherwise is free again.
+    /// Tracks the member names in use. A request with an unknown outcome may still arrive, so its
+    /// name is never reused. Any other failed request frees its name.
     private void name(JournalEntry entry, PlanStep step) {
         if (!(step instanceof AddLearner add)) {
             return;
@@ -190,7 +189,7 @@ final class JournalSummary {
         }
     }
 
-    /// The number at the end of a member's name; 0 for a name that has none.
+    /// Returns the numeric suffix of a member name, or 0 if it has none.
     private static int numberOf(String member) {
         var number = 0;
         var digits = member.substring(member.lastIndexOf('-') + 1);
@@ -210,7 +209,7 @@ final class JournalSummary {
         return joins.stream().map(Asked::join).toList();
     }
 
-    /// The highest number in any name that this cluster has used up; 0 when there is none.
+    /// Returns the highest numeric suffix of any name that the cluster has used, or 0.
     int namesUsed() {
         var max = foundersMax;
         for (var number : numbersAskedFor) {
@@ -219,7 +218,7 @@ final class JournalSummary {
         return max;
     }
 
-    /// The etcd that a member was last started with; empty when no journal tells.
+    /// Returns the etcd version with which a member was last started, if the journal has one.
     Optional<EtcdVersion> started() {
         return started;
     }
@@ -228,7 +227,7 @@ final class JournalSummary {
         return vigil.vigil(ailments, orders);
     }
 
-    /// @param epoch of the holder that asked
+    /// @param epoch the epoch of the lock holder that sent the request
     private record Asked(Join join, long epoch) {
         boolean answered() {
             return join.id().isPresent();

@@ -7,7 +7,7 @@ import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
 
-/// Tells the log how an operation goes: one line a step, and one for each thing that is waited for.
+/// Logs an operation's progress, with one line per step and per wait.
 final class LoggingOperationListener implements OperationListener {
     private static final Logger LOG = LoggerFactory.getLogger(LoggingOperationListener.class);
 
@@ -24,7 +24,7 @@ final class LoggingOperationListener implements OperationListener {
         LOG.atDebug()
                 .addKeyValue("cluster", cluster)
                 .addKeyValue("step", step.step().summary())
-                .log("begins");
+                .log("step started");
     }
 
     @Override
@@ -40,10 +40,11 @@ final class LoggingOperationListener implements OperationListener {
                 .addKeyValue("step", step.step().summary())
                 .addKeyValue("reason", step.reason())
                 .addKeyValue("ms", took.toMillis())
-                .log(result);
+                .log(done ? step.step().completed() : "step failed: " + result);
     }
 
-    /// How far something has come changes with every look; what it is does not.
+    /// Logs each wait once. The text after the first colon is progress, which changes on every
+    /// poll.
     @Override
     public void waiting(String reason) {
         var what = reason.split(":", 2)[0];

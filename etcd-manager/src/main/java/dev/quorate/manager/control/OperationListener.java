@@ -4,17 +4,15 @@ import dev.quorate.manager.plan.model.Decision.Proceed;
 
 import java.time.Duration;
 
-/// Is told how an operation goes, for progress; it decides nothing.
+/// Receives an operation's progress.
 public interface OperationListener {
-    /// A step begins.
     void began(Proceed step);
 
     void ended(Proceed step, String result, Duration took);
 
-    /// Nothing to do but wait; told again when the reason changes.
+    /// Reports a wait. Called again when the reason changes.
     void waiting(String reason);
 
-    /// Nobody is told.
     static OperationListener none() {
         return new OperationListener() {
             @Override

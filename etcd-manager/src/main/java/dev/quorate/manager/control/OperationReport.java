@@ -3,25 +3,25 @@ package dev.quorate.manager.control;
 import java.time.Duration;
 import java.util.List;
 
-/// What an operation did.
+/// The result of an operation.
 ///
-/// @param operation its id in the journal
-/// @param result why it ended
+/// @param operation the operation's ID in the journal
+/// @param result the final state, such as `3/3 members healthy`
 public record OperationReport(
         String operation, String cluster, List<StepReport> steps, String result, Duration took) {
     public OperationReport {
         steps = List.copyOf(steps);
     }
 
-    /// How long it took to make the data of members from a snapshot.
+    /// Returns the time spent building and installing restored data.
     public Duration placing() {
         return steps.stream()
-                .filter(step -> step.step().startsWith("place "))
+                .filter(step -> step.step().startsWith("install "))
                 .map(StepReport::took)
                 .reduce(Duration.ZERO, Duration::plus);
     }
 
-    /// @param step in a few words
-    /// @param result `done`, or what went wrong
+    /// @param step the step's summary
+    /// @param result `done`, or the error message
     public record StepReport(String step, String reason, String result, Duration took) {}
 }

@@ -3,6 +3,7 @@ package dev.quorate.manager.control;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.apply.StepOutcome;
 import dev.quorate.manager.apply.StepOutcome.Applied;
@@ -30,20 +31,22 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Runs one operation: observe, decide, apply one step, observe again, until what was asked is so.
+/// Runs one operation: observes, decides and applies one step at a time until the cluster is in the
+/// requested state.
 ///
-/// The journal knows of each step before its effect; the hold is checked in between. Ended
-/// anywhere, the next run finds out by observation how far it came.
+/// Each step is journaled, and the lock is checked, before the step takes effect. After an
+/// interruption, the next run determines the progress by observation.
 final class OperationRunner {
-    /// A step that fails is decided anew on a fresh view; so often in a row means that it will not
-    /// do.
+    /// The number of consecutive failed steps after which a run gives up. Each retry is planned
+    /// from a new view.
     static final int FAILURES_MAX = 40;
 
-    /// What is refused by name, as by a host or by etcd's users and roles, seldom passes so soon.
+    /// A lower limit for explicit rejections by a host or by etcd's authorization, which rarely
+    /// clear quickly.
     private static final int REFUSALS_MAX = 5;
 
-    /// What was seen longer ago justifies no step: this process may have been stopped in between,
-    /// or its machine may have slept.
+    /// No step is based on an older view. The process may have been suspended, or the machine may
+    /// have slept.
     private static final Duration VIEW_AGE_MAX = Duration.ofSeconds(20);
 
     private static final Duration LOOK_AGAIN = Duration.ofMillis(100);
@@ -56,38 +59,39 @@ final class OperationRunner {
     private final Clock clock;
     private final OperationListener listener;
 
-    /// What the last step was refused for; null when it was done, or failed otherwise.
+    /// The rejection of the last step; null if it succeeded or failed for another reason.
     private @Nullable OperatorException refusal;
 
-    /// How a cluster is looked at.
+    /// Observes the cluster.
     interface ViewSupplier {
         ClusterView look() throws IOException, InterruptedException;
     }
 
-    /// What is remembered when a decision is made.
+    /// Provides the history for a decision.
     interface Recall {
-        /// @param written what this run has added to the journal
+        /// @param written the entries that this run has added to the journal
         /// @param now the time of the decision
         ClusterHistory with(List<JournalEntry> written, Instant now) throws IOException;
     }
 
-    /// Whether this conductor may still act.
+    /// Controls whether the run may continue.
     interface Turn {
-        /// Called directly before each effect.
+        /// Checks the lock immediately before each side effect.
         ///
-        /// @throws OperatorException when another has taken over
+        /// @throws OperatorException if another process has taken over
         void check() throws IOException;
 
-        /// Whether to stop at this boundary between two steps, with the operation left open.
+        /// Returns whether to stop before the next step and leave the operation open.
         boolean over() throws IOException;
 
-        /// Whether nobody waits for the result: what cannot be done now is decided anew.
+        /// Returns whether the daemon runs the operation. Errors then lead to a new decision
+        /// instead of being thrown.
         boolean unattended();
 
-        /// How often in a row steps may fail before the run gives up.
+        /// Returns the number of consecutive failed steps after which the run gives up.
         int failuresMax();
 
-        /// The turn of a command: it gives way to nobody.
+        /// Returns the control for a command, which never yields the lock.
         static Turn of(HeldLock hold) {
             return new Turn() {
                 @Override
@@ -113,10 +117,10 @@ final class OperationRunner {
         }
     }
 
-    /// How a run came to its end.
+    /// The outcome of a run.
     ///
-    /// @param end [Converged], [Refuse] or an idle [Wait]; absent when it gave way, with the
-    ///   operation left open
+    /// @param end [Converged], [Refuse] or an idle [Wait]; empty if the run yielded and left the
+    ///   operation open
     record Ended(Optional<Decision> end, List<StepReport> steps, Instant begun) {}
 
     OperationRunner(
@@ -134,9 +138,9 @@ final class OperationRunner {
         this.listener = listener;
     }
 
-    /// Runs it for somebody who waits for the result.
+    /// Runs the operation for a command and throws if it is refused.
     ///
-    /// @param deadline when to give up at a safe step
+    /// @param deadline the time after which the run stops between two steps
     OperationReport report(Journal.Writer journal, Recall recall, Instant deadline)
             throws IOException, InterruptedException {
         var ended = run(journal, recall, deadline);
@@ -149,7 +153,7 @@ final class OperationRunner {
         };
     }
 
-    /// @param deadline when to give up at a safe step
+    /// @param deadline the time after which the run stops between two steps
     Ended run(Journal.Writer journal, Recall recall, Instant deadline)
             throws IOException, InterruptedException {
         var begun = clock.instant();
@@ -185,7 +189,7 @@ final class OperationRunner {
                     clock.pause(LOOK_AGAIN);
                 }
                 case Proceed proceed -> {
-                    stopAtDeadline(journal, proceed.step().summary(), now, deadline);
+                    stopAtDeadline(journal, "about to " + proceed.step().summary(), now, deadline);
                     waitingFor = "";
                     if (applied(journal, proceed, view, lookedAt, steps)) {
                         failures = 0;
@@ -216,7 +220,7 @@ final class OperationRunner {
         var outcome =
                 age.compareTo(VIEW_AGE_MAX) > 0
                         ? new Failed(
-                                "what it is based on was seen %d s ago".formatted(age.toSeconds()))
+                                "the cluster view is stale (%s old)".formatted(Text.duration(age)))
                         : attempt(journal, proceed, view);
         var ended = clock.instant();
         var took = Duration.between(began, ended);
@@ -276,12 +280,11 @@ final class OperationRunner {
         throw new OperatorException(
                 Failure.FAILED,
                 ErrorCode.STEP_FAILED,
-                "could not %s: %s".formatted(last.step(), last.result()),
-                "The steps before it are done; nothing else was begun.",
+                "cannot %s: %s".formatted(last.step(), last.result()),
+                "Earlier steps were completed. No further step was started.",
                 turn.unattended()
-                        ? "it is tried again by itself; see what is amiss: " + look
-                        : ("see what is amiss: %s; then run the same command again to go on with"
-                                        + " operation %s")
+                        ? look + "  # the daemon retries automatically"
+                        : "%s\nrun the same command again to resume operation %s"
                                 .formatted(look, journal.id()));
     }
 
@@ -292,11 +295,10 @@ final class OperationRunner {
         throw new OperatorException(
                 Failure.TIMED_OUT,
                 ErrorCode.TIMED_OUT,
-                "the time given is over while: " + at,
-                "The steps before it are done; the operation stopped at a safe step.",
-                "run the same command again; or, unless it restores or destroys: quorate ops resume"
-                        + " "
-                        + journal.id());
+                "timed out while " + at,
+                "Earlier steps were completed. The operation stopped at a safe point.",
+                "run the same command again\nquorate ops resume %s  # alternative, except for a restore or destroy"
+                        .formatted(journal.id()));
     }
 
     private static OperatorException refused(Refuse refuse, List<StepReport> steps) {
@@ -306,8 +308,8 @@ final class OperationRunner {
                 refuse.hazard(),
                 steps.isEmpty()
                         ? "Nothing was changed."
-                        : "%d steps before it are done; nothing else was begun."
-                                .formatted(steps.size()),
+                        : "Stopped after %s. No further step was started."
+                                .formatted(Text.count(steps.size(), "step")),
                 refuse.remedy());
     }
 

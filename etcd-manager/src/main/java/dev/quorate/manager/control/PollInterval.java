@@ -5,10 +5,10 @@ import dev.quorate.manager.observe.ProbeResult.Answered;
 
 import java.time.Duration;
 
-/// How often a cluster is looked at, and how long one member may take to answer: as quick as the
-/// cluster itself answers, within bounds.
+/// Adapts the daemon's poll interval and probe timeout to the cluster's response time, within
+/// bounds.
 ///
-/// @param answering how long a look takes while everybody answers, smoothed
+/// @param answering the smoothed duration of an observation in which all members respond
 record PollInterval(Duration answering) {
     static final PollInterval FIRST = new PollInterval(Duration.ofMillis(250));
 
@@ -17,16 +17,19 @@ record PollInterval(Duration answering) {
     private static final Duration CALM = Duration.ofSeconds(1);
     private static final Duration ALERT = Duration.ofMillis(250);
 
-    /// With many clusters in one process each is looked at less often.
+    /// Spreads the load when one daemon monitors many clusters.
     private static final Duration PER_CLUSTER = Duration.ofMillis(15);
 
-    /// A host without a process refuses at once. Where any other did not answer, or its member knew
-    /// no leader, the look took as long as it had patience, which tells nothing.
+    /// Updates the average. Ignores an observation in which a member timed out or knew no leader,
+    /// because its duration reflects only the timeout. Hosts without a process refuse connections
+    /// immediately and do not matter.
     PollInterval after(ClusterView view, Duration took) {
-        var asked = view.hosts().stream().filter(at -> at.running() || !at.reachable()).toList();
+        var asked =
+                view.hosts().stream().filter(host -> host.running() || !host.reachable()).toList();
         return !asked.isEmpty()
                         && asked.stream()
-                                .allMatch(at -> at.answered().flatMap(Answered::leader).isPresent())
+                                .allMatch(host ->
+                                        host.answered().flatMap(Answered::leader).isPresent())
                 ? new PollInterval(answering.multipliedBy(7).plus(took).dividedBy(8))
                 : this;
     }
@@ -38,7 +41,7 @@ record PollInterval(Duration answering) {
                 : wanted.compareTo(DEADLINE_MAX) > 0 ? DEADLINE_MAX : wanted;
     }
 
-    /// @param whole whether nothing is amiss
+    /// @param whole whether the cluster is healthy
     Duration untilNext(boolean whole, int clusters) {
         var least = whole ? CALM : ALERT;
         var fair = PER_CLUSTER.multipliedBy(clusters);

@@ -8,11 +8,11 @@ import dev.quorate.manager.plan.model.Intent.Placement;
 import java.time.Duration;
 import java.util.List;
 
-/// How long a member may take to answer while its cluster is being changed.
+/// Chooses the probe timeout during an operation.
 ///
-/// The first members of a cluster start one after the other. Until a quorum of them runs, a read
-/// through it only waits for its deadline; and until all of them run, decisions go by what the
-/// hosts tell and not by any answer.
+/// The initial members of a cluster start one at a time. Until a quorum is running, linearizable
+/// reads can only time out, and until all are running, decisions depend only on the hosts. The
+/// timeout is therefore very short during bootstrap.
 final class ProbeTimeout {
     static final Duration USUAL = Duration.ofSeconds(2);
     static final Duration FOUNDING = Duration.ofMillis(50);

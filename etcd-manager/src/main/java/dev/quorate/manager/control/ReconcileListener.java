@@ -8,7 +8,7 @@ import dev.quorate.manager.state.ReconcileStatus;
 import java.time.Duration;
 import java.util.List;
 
-/// Is told what a watch sees and decides, on the watch's own thread.
+/// Receives a reconciler's observations and decisions, on the reconciler's thread.
 public interface ReconcileListener {
     ReconcileListener NONE =
             new ReconcileListener() {
@@ -22,13 +22,12 @@ public interface ReconcileListener {
                 public void read(List<Operation> operations) {}
             };
 
-    /// @param took from the first question to the last answer
+    /// @param took the duration of the observation
     void looked(ClusterSpec spec, ClusterView view, Duration took);
 
-    /// When a decision differs from the one before, or what stands beside it, and of the one that
-    /// an earlier daemon left.
+    /// Reports a changed status, and at startup the status left by the previous daemon.
     void decided(ReconcileStatus note);
 
-    /// When the journal has grown.
+    /// Reports that the journal has grown.
     void read(List<Operation> operations);
 }

@@ -27,11 +27,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// What acting unasked has to know of the journal: who has a vote, what a person stopped, and how
-/// often the daemon itself has done something lately.
+/// Derives the state of automatic repair from the journal: the voters, the members that an operator
+/// stopped, and the daemon's recent actions.
 ///
-/// A step counts from its announcement, and no longer once it is certain that nothing came of it.
-/// Starts of a member count until a person starts it, or another has its place.
+/// A step counts from its intent entry, unless it is known to have had no effect. A member's
+/// restarts count until an operator starts it or it is replaced.
 final class RemediationHistory {
     private final Map<String, List<Instant>> restarts = new HashMap<>();
     private final Set<String> stopped = new HashSet<>();
@@ -43,7 +43,6 @@ final class RemediationHistory {
     private boolean lastRemovedVoter;
     private Optional<Integer> applied = Optional.empty();
 
-    /// One that goes on by itself.
     RemediationHistory copy() {
         var copy = new RemediationHistory();
         restarts.forEach((host, times) -> copy.restarts.put(host, new ArrayList<>(times)));
@@ -58,12 +57,13 @@ final class RemediationHistory {
         return copy;
     }
 
-    /// @param entries of one operation, in their order
+    /// @param entries the entries of one operation, in order
     void add(Intent intent, List<JournalEntry> entries) {
         for (var entry : entries) {
             applied = entry.members().or(() -> applied);
             if (intent.sizes() && !entry.voters().isEmpty()) {
-                // Whoever has the number that was asked for misses nobody who was removed before.
+                // The requested size was reached, so members removed earlier no longer count as
+                // missing.
                 voters.clear();
                 voters.addAll(entry.voters());
             }
@@ -134,8 +134,9 @@ final class RemediationHistory {
         }
     }
 
-    /// Where the journal was lost, or the answer to a promotion, a voter is not known as one. What
-    /// is certainly none: a learner of ours, and one that never told its name.
+    /// Returns whether a removed member may have been a voter. A lost journal or promotion response
+    /// can hide a voter, so only known learners and members that never published a name are ruled
+    /// out.
     private boolean mayHaveAVote(RemoveMember remove) {
         return voters.contains(remove.id())
                 || (!learners.contains(remove.id())
@@ -146,8 +147,8 @@ final class RemediationHistory {
     private void done(Intent intent, PlanStep step) {
         if (step instanceof PromoteLearner promote) {
             voters.add(promote.id());
-            // Members can join, so those before it that never came are no reason to give up. An
-            // addition whose result a manager did not live to write down is among them.
+            // A successful join clears earlier additions, including those whose result was never
+            // journaled.
             if (intent instanceof Intent.Repair) {
                 additions.clear();
             }

@@ -9,14 +9,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// A specification that is read again only when its file has changed: to read YAML with all its
-/// checks takes longer than everything else in a round of a watch.
+/// Caches a spec until its file changes. Parsing and validating the YAML would otherwise be the
+/// slowest part of a reconcile round.
 final class SpecCache {
     private final Path file;
     private final Reading reading;
     private @Nullable Seen seen;
 
-    /// How the file is read.
     interface Reading {
         ClusterSpec read(Path file) throws IOException;
     }
@@ -32,7 +31,7 @@ final class SpecCache {
         if (!Files.exists(file)) {
             return reading.read(file);
         }
-        // Taken before the content: what is written meanwhile has another.
+        // Take the stamp before reading, so that a concurrent write invalidates the cache.
         var stamp = FileStamp.of(file);
         var known = seen;
         if (known != null && known.stamp().equals(stamp)) {

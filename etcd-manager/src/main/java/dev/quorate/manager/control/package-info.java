@@ -1,4 +1,4 @@
-/// Observe, decide, apply, repeat.
+/// Runs the control loop that observes a cluster, plans a step and applies it.
 @NullMarked
 package dev.quorate.manager.control;
 

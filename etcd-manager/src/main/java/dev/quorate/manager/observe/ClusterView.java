@@ -15,13 +15,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Everything that is known of a cluster at one moment. Immutable; answers questions about facts.
+/// An immutable observation of a cluster.
 ///
-/// @param at when the observation was complete
-/// @param membership absent when no member gave a list
-/// @param hosts the hosts of the specification, in its order
-/// @param members all members with their hosts, in the order of the list: what follows from the
-///   rest, kept since everybody asks for it
+/// @param at the time at which the observation finished
+/// @param membership empty if no member returned a member list
+/// @param hosts the hosts in the order of the spec
+/// @param members the members with their hosts, in the order of the member list; derived from the
+///   other components and cached
 public record ClusterView(
         Instant at,
         Optional<Membership> membership,
@@ -51,8 +51,9 @@ public record ClusterView(
         return members;
     }
 
-    /// Where somebody has exchanged the directories of two hosts in the specification, each member
-    /// seems to be gone from its place. One whose own record is there has no other.
+    /// Returns whether an apparently lost member's data is on another host, as when two data
+    /// directories are swapped in the spec. A member whose own identity record is in place is never
+    /// looked for elsewhere.
     private static boolean carriedElsewhere(MemberView lost, List<HostView> hosts) {
         return !isRecordOf(lost, lost.host().orElseThrow())
                 && hosts.stream()
@@ -93,19 +94,19 @@ public record ClusterView(
         return members.stream().filter(seen -> seen.member().id().equals(id)).findFirst();
     }
 
-    /// The leader on which the healthy voters agree.
+    /// Returns the leader, if the healthy voters agree on one.
     public Optional<MemberView> leader() {
         var named =
                 voters().stream()
                         .filter(MemberView::healthy)
                         .flatMap(seen -> seen.answered().stream())
-                        .flatMap(said -> said.leader().stream())
+                        .flatMap(status -> status.leader().stream())
                         .distinct()
                         .toList();
         return named.size() == 1 ? member(named.getFirst()) : Optional.empty();
     }
 
-    /// The highest applied index among voters that answer; 0 when none does.
+    /// Returns the highest applied index among responding voters, or 0 if none responds.
     public long appliedIndexMax() {
         return voters().stream()
                 .flatMap(seen -> seen.answered().stream())
@@ -114,7 +115,7 @@ public record ClusterView(
                 .orElse(0);
     }
 
-    /// The highest revision that any member reports; 0 when none answers.
+    /// Returns the highest revision that any member reports, or 0 if none responds.
     public long revision() {
         return hosts.stream()
                 .flatMap(seen -> seen.answered().stream())
@@ -123,14 +124,15 @@ public record ClusterView(
                 .orElse(0);
     }
 
-    /// The alarms of etcd by name, each with the members that raised it, who may be down or removed
-    /// since, or [MemberId#NONE]. Whoever is cut off may tell of one that is over.
+    /// Returns etcd's alarms by name, each with the members that raised it. Those may be down,
+    /// removed or [MemberId#NONE]. Members with quorum are preferred, because a partitioned member
+    /// may report a stale alarm.
     public SortedMap<String, Set<MemberId>> alarms() {
         var answers = hosts.stream().flatMap(seen -> seen.answered().stream()).toList();
         var current = answers.stream().filter(Answered::linearizable).toList();
         var alarms = new TreeMap<String, Set<MemberId>>();
-        for (var said : current.isEmpty() ? answers : current) {
-            for (var alarm : Alarm.among(said.errors())) {
+        for (var status : current.isEmpty() ? answers : current) {
+            for (var alarm : Alarm.among(status.errors())) {
                 alarms.computeIfAbsent(alarm.name(), _ -> new TreeSet<>()).add(alarm.member());
             }
         }

@@ -4,13 +4,13 @@ import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.Optional;
 
-/// Whose data a host says it holds, judged against the cluster that is observed.
+/// The owner of a host's data according to its identity record, relative to the observed cluster.
 ///
-/// @param ours whether the record was written for this very cluster by this manager
-/// @param owner who it belongs to when it is not ours: for messages
-/// @param incarnation which create or restore the data belongs to
+/// @param ours whether this manager wrote the record for this cluster
+/// @param owner a description of the owner, for messages
+/// @param incarnation the create or restore that the data belongs to
 /// @param member the member's name
-/// @param id known once etcd has given it out
+/// @param id empty until etcd has assigned it
 public record DataOwner(
         boolean ours,
         String owner,
@@ -18,7 +18,7 @@ public record DataOwner(
         String member,
         Optional<MemberId> id,
         Stage stage) {
-    /// @param owner who it belongs to, or why nobody can tell
+    /// @param owner a description of the owner, or the reason why it is unknown
     static DataOwner foreign(String owner) {
         return new DataOwner(false, owner, "", "", Optional.empty(), Stage.JOINED);
     }
@@ -27,23 +27,25 @@ public record DataOwner(
         return new DataOwner(ours, owner, incarnation, member, Optional.of(another), Stage.STARTED);
     }
 
-    /// @param whose what is there instead of its own data
+    /// @param whose a description of the data that was found instead
     DataOwner misplaced(String whose) {
         return new DataOwner(ours, whose, incarnation, member, id, Stage.MISPLACED);
     }
 
-    /// Whether what is there says nothing about the member whose place it is.
+    /// Returns whether the host's data belongs to another member or cluster, and so says nothing
+    /// about this host's member.
     public boolean ofOthers() {
         return !ours || stage == Stage.MISPLACED;
     }
 
-    /// How far the member has come; see the identity record of the host.
+    /// The member's lifecycle stage, as stored in the identity record.
     public enum Stage {
         PERMITTED,
         PLACED,
         STARTED,
         JOINED,
-        /// Beside its record lies the data of another member, and its own may lie elsewhere.
+        /// The data next to the record belongs to another member. This member's data may be
+        /// elsewhere.
         MISPLACED
     }
 }

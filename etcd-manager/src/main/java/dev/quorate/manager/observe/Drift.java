@@ -6,16 +6,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// How a member that runs differs from what it would be if it were started now.
+/// Compares a running member's flags with the flags it would be started with now.
 final class Drift {
-    /// They say how a member starts, not what it is; once it has data, etcd ignores them.
+    /// Flags that only affect how a member starts. etcd ignores the `initial-cluster` flags once it
+    /// has data.
     private static final Set<String> OF_THE_START =
             Set.of("data-dir", "initial-cluster", "initial-cluster-state", "initial-cluster-token");
 
     private Drift() {}
 
     /// @param commandLine the program and its arguments
-    /// @param expected the flags that it should have
+    /// @param expected the expected flags
     static List<String> between(List<String> commandLine, List<String> expected) {
         var runs = flags(commandLine.subList(Math.min(1, commandLine.size()), commandLine.size()));
         var should = flags(expected);
@@ -25,18 +26,18 @@ final class Drift {
             if (actual == null) {
                 differences.add("--%s=%s is missing".formatted(name, value));
             } else if (!actual.equals(value)) {
-                differences.add("--%s is %s, not %s".formatted(name, actual, value));
+                differences.add("--%s is %s, expected %s".formatted(name, actual, value));
             }
         });
         runs.forEach((name, value) -> {
             if (!should.containsKey(name)) {
-                differences.add("--%s=%s is not asked for".formatted(name, value));
+                differences.add("--%s=%s is not in the spec".formatted(name, value));
             }
         });
         return differences;
     }
 
-    /// Go takes one dash or two, and a value after `=` or as the next argument.
+    /// Parses Go-style flags: one or two dashes, with the value after `=` or in the next argument.
     private static Map<String, String> flags(List<String> arguments) {
         var flags = new LinkedHashMap<String, String>();
         for (var index = 0; index < arguments.size(); index++) {

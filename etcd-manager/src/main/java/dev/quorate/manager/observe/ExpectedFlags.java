@@ -4,9 +4,9 @@ import dev.quorate.manager.spec.HostSpec;
 
 import java.util.List;
 
-/// What the command line of a member should be, by the specification of now.
+/// Provides the flags that a member should have according to the current spec.
 public interface ExpectedFlags {
-    /// @param member its name
-    /// @return etcd's flags, each as `--name=value`, without the data directory
+    /// @param member the member's name
+    /// @return etcd's flags as `--name=value`, without the data directory
     List<String> of(HostSpec host, String member);
 }

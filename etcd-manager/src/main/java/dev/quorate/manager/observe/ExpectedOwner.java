@@ -1,7 +1,4 @@
 package dev.quorate.manager.observe;
 
-/// Whose records count as ours.
-///
-/// @param managerUid this manager
-/// @param clusterUid the cluster that is observed
+/// The manager and cluster that an identity record must name to count as ours.
 public record ExpectedOwner(String managerUid, String clusterUid) {}

@@ -4,14 +4,14 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Gatherers;
 
-/// How several are asked at once.
+/// Runs a query against several targets concurrently.
 public interface FanOut {
-    /// @return the answers in the order of those who were asked
+    /// @return the results in the order of the targets
     <A, B> List<B> ask(List<A> all, Function<A, B> question);
 
-    /// Each on a thread of its own, so that one who does not answer delays nobody.
+    /// Uses one thread per target, so that an unresponsive target does not delay the others.
     ///
-    /// @param atOnce how many are asked at the same time
+    /// @param atOnce the maximum concurrency
     static FanOut threads(int atOnce) {
         return new FanOut() {
             @Override

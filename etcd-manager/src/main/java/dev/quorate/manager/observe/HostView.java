@@ -8,15 +8,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// One host of the specification, as it is now.
+/// The observed state of one host in the spec.
 ///
-/// @param reachable whether the host itself could be inspected; if not, `identity` and
-///   `runningSince` say nothing, and `data` only whether it is there all the same
-/// @param runningSince when the member's process started; empty when none runs
-/// @param trouble what the member's log blames for its end, and whether its data is to blame; of a
-///   host that could not be inspected, why
-/// @param answer what its client endpoint said
-/// @param signs what else it shows
+/// @param reachable whether the host could be inspected. If not, `identity` and `runningSince` are
+///   meaningless, and `data` only distinguishes an unreadable disk from an unreachable host.
+/// @param runningSince the start time of the member's process; empty if none is running
+/// @param trouble the cause of the member's exit according to its log, or the reason why inspection
+///   failed
+/// @param answer the result of probing the client endpoint
+/// @param signs further diagnostics
 public record HostView(
         HostSpec host,
         boolean reachable,
@@ -26,7 +26,6 @@ public record HostView(
         Optional<Trouble> trouble,
         ProbeResult answer,
         Signs signs) {
-    /// A host that shows nothing else.
     public HostView(
             HostSpec host,
             boolean reachable,
@@ -38,7 +37,7 @@ public record HostView(
         this(host, reachable, identity, runningSince, data, trouble, answer, Signs.NONE);
     }
 
-    /// A host on which there is nothing, and nothing runs.
+    /// Returns a host without data or a process.
     public static HostView empty(HostSpec host) {
         return new HostView(
                 host,
@@ -47,20 +46,19 @@ public record HostView(
                 Optional.empty(),
                 Data.NONE,
                 Optional.empty(),
-                new ProbeResult.NoResponse("nothing runs"));
+                new ProbeResult.NoResponse("not running"));
     }
 
-    /// What tells a loss from what only looks like one, and a member from what it should be.
+    /// Diagnostics that distinguish real from apparent data loss and detect configuration drift.
     ///
-    /// @param logEnd the index of the last entry in the member's raft log, unless it has run for a
+    /// @param logEnd the last index in the member's Raft log; empty once the member has run for a
     ///   while
-    /// @param otherVolume that the data directory is not on the volume on which the member joined,
-    ///   in words; empty when that is not known
-    /// @param drift how the running member's command line differs from what it should be, each
-    ///   difference in words
-    /// @param freeBytes what is free where its data lies; only where the member ended for want of
-    ///   it
-    /// @param readOnly that nothing can be changed where a member that does not run has its place
+    /// @param otherVolume a message if the data directory is known not to be on the volume where
+    ///   the member joined, otherwise empty
+    /// @param drift one message per difference between the actual and the expected flags
+    /// @param freeBytes the free space on the data volume; present only if the member exited on a
+    ///   full disk
+    /// @param readOnly whether a stopped member's directory is read-only
     public record Signs(
             OptionalLong logEnd,
             String otherVolume,
@@ -86,27 +84,24 @@ public record HostView(
         UNREADABLE
     }
 
-    /// Why a process ended, told by its last log lines.
+    /// The cause of a process's exit, taken from its last log lines.
     ///
-    /// @param corrupt whether the data itself is damaged, so that a restart cannot help
-    /// @param beforeData whether it ended before it could write any data: what is not there now was
-    ///   never there
-    /// @param text cause and evidence, one line
+    /// @param corrupt whether the data is corrupt, so that a restart cannot help
+    /// @param beforeData whether the process exited before it could write any data
+    /// @param text the cause and the evidence, on one line
     public record Trouble(boolean corrupt, boolean beforeData, String text) {}
 
-    /// The same host, with this to blame for the end of its member.
     public HostView blaming(Trouble cause) {
         return new HostView(
                 host, reachable, identity, runningSince, data, Optional.of(cause), answer, signs);
     }
 
-    /// The same host, where this is what its client endpoint said.
-    public HostView answering(ProbeResult said) {
-        return new HostView(host, reachable, identity, runningSince, data, trouble, said, signs);
+    public HostView answering(ProbeResult result) {
+        return new HostView(host, reachable, identity, runningSince, data, trouble, result, signs);
     }
 
-    /// The same host, whose record names a member that has been removed, with the one that has its
-    /// place: it is still to be written down.
+    /// Returns a copy for a host whose recorded member was removed and replaced by `another`, whose
+    /// ID has not been recorded yet.
     HostView holding(MemberId another) {
         return new HostView(
                 host,
@@ -119,7 +114,8 @@ public record HostView(
                 signs);
     }
 
-    /// The same host, where nothing is known of the data of the member whom the record names.
+    /// Returns a copy for a host that has another member's data, so that the state of its own
+    /// member's data is unknown.
     HostView holdingOthers(String whose) {
         return new HostView(
                 host,
@@ -132,52 +128,57 @@ public record HostView(
                 signs);
     }
 
-    /// In its first moments, on data that was deleted, or that cannot be read.
+    /// Returns whether a process is running while its data is not yet created, deleted or
+    /// unreadable.
     public boolean runsWithoutData() {
         return running() && data != Data.PRESENT;
+    }
+
+    public String name() {
+        return host.name();
     }
 
     public boolean running() {
         return runningSince.isPresent();
     }
 
-    /// Its disk does not answer, or is not for us to read. The host is there, and nothing is known
-    /// to be lost.
+    /// Returns whether the host is up but its disk hangs or denies access. No data is known to be
+    /// lost.
     public boolean unreadable() {
         return !reachable && data == Data.UNREADABLE;
     }
 
-    /// Why a host could not be inspected.
+    /// Returns the reason why the host could not be inspected.
     public String whyUnseen() {
-        return trouble.map(Trouble::text).orElse("its disk does not answer");
+        return trouble.map(Trouble::text).orElse("the disk is not responding");
     }
 
-    /// Nothing of any member is here.
+    /// Returns whether the host has no identity record, data or process.
     public boolean bare() {
         return reachable && identity.isEmpty() && data == Data.NONE && !running();
     }
 
-    /// A new member may be placed: nobody else has its port.
+    /// Returns whether the host is empty and no other cluster's etcd uses its port.
     public boolean vacant() {
         return bare() && stranger().isEmpty();
     }
 
-    /// Whether what a member leaves there can be set aside: not on a disk that cannot be read, nor
-    /// on one that was mounted read-only, as after an error.
+    /// Returns whether data on the host can be quarantined. That fails on an unreadable disk and on
+    /// one that is mounted read-only, as after an I/O error.
     public boolean clearable() {
         return data != Data.UNREADABLE && !signs.readOnly();
     }
 
-    /// Whether the place can be the next member's once the one that has it is gone.
+    /// Returns whether a new member can use the host after its current member is removed.
     public boolean reusable() {
         return stranger().isEmpty()
                 && (bare()
                         || (reachable
                                 && clearable()
-                                && identity.filter(who -> !who.ofOthers()).isPresent()));
+                                && identity.filter(record -> !record.ofOthers()).isPresent()));
     }
 
-    /// Who answers in the member's place.
+    /// Returns the foreign cluster that responds on this host's endpoint, if any.
     public Optional<ProbeResult.ForeignCluster> stranger() {
         return answer instanceof ProbeResult.ForeignCluster other
                 ? Optional.of(other)
@@ -185,6 +186,8 @@ public record HostView(
     }
 
     public Optional<ProbeResult.Answered> answered() {
-        return answer instanceof ProbeResult.Answered said ? Optional.of(said) : Optional.empty();
+        return answer instanceof ProbeResult.Answered result
+                ? Optional.of(result)
+                : Optional.empty();
     }
 }

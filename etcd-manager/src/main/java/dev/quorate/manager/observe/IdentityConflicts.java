@@ -8,16 +8,16 @@ import dev.quorate.manager.spec.value.MemberId;
 import java.util.List;
 import java.util.Optional;
 
-/// What follows where etcd's log names another member than the record beside the data directory.
+/// Resolves hosts on which etcd's log names a different member than the identity record.
 ///
-/// The record only remembers. Another hand may have removed its member and added one in its place,
-/// or have copied another's data there; or two volumes are mounted in each other's place.
+/// The record can be stale. The member may have been replaced outside Quorate, another member's
+/// data may have been copied there, or two volumes may be mounted in each other's place.
 ///
-/// @param membership as members tell it, confirmed or not
+/// @param membership the member list, confirmed or not
 record IdentityConflicts(List<Look> looks, Optional<Membership> membership) {
-    /// A host as it was looked at.
+    /// The result of inspecting one host.
     ///
-    /// @param writer whose data it has, where that is not the member whom its record names
+    /// @param writer the member that wrote the data, if it is not the member in the identity record
     record Look(HostView at, Optional<MemberId> writer) {
         Look(HostView at) {
             this(at, Optional.empty());
@@ -28,7 +28,7 @@ record IdentityConflicts(List<Look> looks, Optional<Membership> membership) {
         }
 
         private boolean carries(MemberId id) {
-            return at.answered().filter(said -> said.member().equals(id)).isPresent()
+            return at.answered().filter(status -> status.member().equals(id)).isPresent()
                     || (writer.isEmpty()
                             && at.data() == Data.PRESENT
                             && at.identity().flatMap(DataOwner::id).equals(Optional.of(id)));
@@ -50,7 +50,7 @@ record IdentityConflicts(List<Look> looks, Optional<Membership> membership) {
         var own = looks.stream().filter(other -> other.writer().equals(recorded)).findFirst();
         if (own.isPresent()) {
             return at.holdingOthers(
-                    "the data of member %s; its own is on host %s"
+                    "the data of member %s; this member's data is on host %s"
                             .formatted(writer, own.get().at().host().name()));
         }
         var copy =
@@ -59,11 +59,12 @@ record IdentityConflicts(List<Look> looks, Optional<Membership> membership) {
                         .anyMatch(other -> other.carries(writer));
         if (!copy && member(writer).isPresent()) {
             return at.holdingOthers(
-                    "the data of member %s, whose place is another".formatted(writer));
+                    "the data of member %s, which belongs on another host".formatted(writer));
         }
         return copy || (!at.running() && membership.filter(Membership::confirmed).isPresent())
                 ? at.blaming(
-                        new Trouble(true, false, "what is there is the data of member " + writer))
+                        new Trouble(
+                                true, false, "the directory contains the data of member " + writer))
                 : at;
     }
 
@@ -71,7 +72,8 @@ record IdentityConflicts(List<Look> looks, Optional<Membership> membership) {
         return membership.flatMap(list -> list.member(id));
     }
 
-    /// By its peer URL, which somebody may have written otherwise than the specification does.
+    /// Returns whether the member belongs on this host. Its peer URL may be spelled differently
+    /// from the spec.
     private boolean hasPlace(Member member, HostView at, Optional<MemberId> recorded) {
         return member.peerUrls().contains(at.host().peerUrl())
                 || (recorded.flatMap(this::member).isEmpty()

@@ -7,35 +7,33 @@ import dev.quorate.manager.observe.ProbeResult.Answered;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// A member together with the host that it lives on, and what follows for its state.
+/// A member, its host, and the state derived from both.
 ///
-/// @param host absent when no host of the specification has its peer URL
-/// @param state what follows from the two
+/// @param host empty if no host in the spec has the member's peer URL
 public record MemberView(Member member, Optional<HostView> host, State state) {
-    /// A learner may trail by so many entries and still count as caught up. etcd itself promotes at
-    /// nine tenths of the leader's index (`server/etcdserver/server.go`, isLearnerReady), which on
-    /// a long log is far behind.
+    /// A learner counts as caught up if it lags by fewer entries than this. etcd allows promotion
+    /// at 90% of the leader's index (`server/etcdserver/server.go`, isLearnerReady), which is far
+    /// behind on a long log.
     static final long LAG_ENTRIES_MAX = 1_000;
 
-    /// What is known of a member. The order is from best to worst.
+    /// The states of a member, from best to worst.
     public enum State {
-        /// It serves reads through the quorum.
+        /// The member serves linearizable reads.
         HEALTHY,
-        /// A learner that answers.
+        /// A learner that responds.
         LEARNING,
-        /// Its process runs, or its disk cannot be read so that nobody can tell, and it does not
-        /// serve reads through the quorum.
+        /// The member does not serve linearizable reads, although its process is running or its
+        /// disk is unreadable.
         UNRESPONSIVE,
-        /// In the member list, never started, its place prepared or vacant.
+        /// The member is in the member list but has never started. Its host is prepared or empty.
         UNSTARTED,
-        /// No process; its data is there.
+        /// The data is present, but no process is running.
         CRASHED,
-        /// Its data is damaged: a restart cannot help.
+        /// The data is corrupt, so a restart cannot help.
         CORRUPT,
-        /// Its data is gone: this id must not run again.
+        /// The data is missing, so this ID must not run again.
         LOST,
-        /// Its host could not be asked, is not in the specification, or misses the volume on which
-        /// the data was.
+        /// The host is unreachable, is not in the spec, or lacks the data volume.
         UNKNOWN
     }
 
@@ -48,14 +46,13 @@ public record MemberView(Member member, Optional<HostView> host, State state) {
             return State.UNKNOWN;
         }
         var at = host.get();
-        var answered = at.answered().filter(said -> said.member().equals(member.id()));
+        var answered = at.answered().filter(status -> status.member().equals(member.id()));
         if (!at.reachable()) {
-            return answered.map(said -> answering(member, said))
+            return answered.map(status -> answering(member, status))
                     .orElse(at.unreadable() ? State.UNRESPONSIVE : State.UNKNOWN);
         }
-        // Another hand may have added it anew beside the record of the one before, run it on
-        // another
-        // directory, or without any record.
+        // The member may have been started outside Quorate: next to its predecessor's record, from
+        // another directory, or without a record.
         if (answered.isPresent() && (!at.running() || carriesUnexplainedData(at))) {
             return answering(member, answered.get());
         }
@@ -69,7 +66,7 @@ public record MemberView(Member member, Optional<HostView> host, State state) {
             return at.signs().otherVolume().isEmpty() ? State.LOST : State.UNKNOWN;
         }
         if (at.running()) {
-            return answered.map(said -> answering(member, said)).orElse(State.UNRESPONSIVE);
+            return answered.map(status -> answering(member, status)).orElse(State.UNRESPONSIVE);
         }
         if (at.trouble().map(HostView.Trouble::corrupt).orElse(false)) {
             return State.CORRUPT;
@@ -77,14 +74,15 @@ public record MemberView(Member member, Optional<HostView> host, State state) {
         return at.data() == Data.PRESENT ? State.CRASHED : State.UNSTARTED;
     }
 
-    private static State answering(Member member, Answered said) {
+    private static State answering(Member member, Answered status) {
         if (member.learner()) {
             return State.LEARNING;
         }
-        return said.linearizable() ? State.HEALTHY : State.UNRESPONSIVE;
+        return status.linearizable() ? State.HEALTHY : State.UNRESPONSIVE;
     }
 
-    /// Data without a record, or another owner's: nothing follows for this member.
+    /// Returns whether the host has data without a record, or another owner's data. Neither says
+    /// anything about this member.
     private static boolean carriesUnexplainedData(HostView at) {
         return at.identity()
                 .map(DataOwner::ofOthers)
@@ -101,8 +99,8 @@ public record MemberView(Member member, Optional<HostView> host, State state) {
                 .orElse(false);
     }
 
-    /// Another hand may have added it in the place of the one that the record names: it may have
-    /// been started a moment ago, or run on a directory of its own.
+    /// Classifies a member that the host's record does not name. It may have been added outside
+    /// Quorate, and may be starting or running from another directory.
     private static State withoutRecord(HostView at, Member member) {
         if (!member.name().isEmpty()) {
             return at.identity().flatMap(DataOwner::id).isPresent() ? State.UNKNOWN : State.LOST;
@@ -112,8 +110,8 @@ public record MemberView(Member member, Optional<HostView> host, State state) {
                 : State.UNSTARTED;
     }
 
-    /// A process that has just begun its first life has no data yet. A member that is on its first
-    /// start has none yet: it takes etcd a while to make its log.
+    /// Returns whether expected data is missing. During a first start, etcd takes a moment to
+    /// create its log.
     private static boolean dataIsGone(HostView at) {
         var none = at.data() == Data.NONE || at.data() == Data.PARTIAL;
         var expected =
@@ -133,7 +131,7 @@ public record MemberView(Member member, Optional<HostView> host, State state) {
         return state == State.HEALTHY;
     }
 
-    /// Its process runs, or may run: the quorum may be counting on it.
+    /// Returns whether the process is or may be running, so that quorum may depend on it.
     public boolean mayBeAlive() {
         return switch (state) {
             case HEALTHY, LEARNING, UNRESPONSIVE, UNKNOWN -> true;
@@ -141,7 +139,7 @@ public record MemberView(Member member, Optional<HostView> host, State state) {
         };
     }
 
-    /// Whether the member may come back as it was: it has neither lost its data nor its host.
+    /// Returns whether the member can recover, because neither its data nor its host is lost.
     public boolean mayServeAgain() {
         return switch (state) {
             case HEALTHY, LEARNING, UNRESPONSIVE, UNSTARTED, CRASHED -> true;
@@ -151,19 +149,21 @@ public record MemberView(Member member, Optional<HostView> host, State state) {
     }
 
     public Optional<Answered> answered() {
-        return host.flatMap(HostView::answered).filter(said -> said.member().equals(member.id()));
+        return host.flatMap(HostView::answered)
+                .filter(status -> status.member().equals(member.id()));
     }
 
-    /// Whether a learner has everything that matters: fewer than a thousand entries behind.
+    /// Returns whether a learner is close enough to the leader to be promoted.
     ///
-    /// @param leaderIndex the highest applied index seen among voters
+    /// @param leaderIndex the highest applied index among voters
     public boolean caughtUp(long leaderIndex) {
         return answered()
-                .map(said -> leaderIndex - said.appliedIndex() < LAG_ENTRIES_MAX)
+                .map(status -> leaderIndex - status.appliedIndex() < LAG_ENTRIES_MAX)
                 .orElse(false);
     }
 
-    /// The same by its log on disk, for one that does not answer and has not run for long.
+    /// Like [#caughtUp], but uses the log on disk, for a recently started learner that does not
+    /// respond.
     public boolean logCaughtUp(long leaderIndex) {
         var logEnd = host.map(at -> at.signs().logEnd()).orElse(OptionalLong.empty());
         return logEnd.isPresent() && leaderIndex - logEnd.getAsLong() < LAG_ENTRIES_MAX;

@@ -5,25 +5,25 @@ import dev.quorate.manager.spec.value.MemberId;
 import java.util.List;
 import java.util.Optional;
 
-/// The members of the cluster as etcd lists them.
+/// The member list as reported by etcd.
 ///
-/// @param confirmed whether a linearizable read preceded the list on the member that gave it; only
-///   then may a change be based on it
-/// @param raftTerm the term at that moment
-/// @param split that others read through a quorum of their own and tell another list, in words;
-///   empty when nobody does
+/// @param confirmed whether the reporting member served a linearizable read first; membership
+///   changes require this
+/// @param raftTerm the term at the time of the report
+/// @param split a message if another member has its own quorum and a different member list,
+///   otherwise empty
 public record Membership(
         long clusterId, long raftTerm, boolean confirmed, List<Member> members, String split) {
     public Membership {
         members = List.copyOf(members);
     }
 
-    /// A list that nobody contradicts.
+    /// Creates a member list without a split.
     public Membership(long clusterId, long raftTerm, boolean confirmed, List<Member> members) {
         this(clusterId, raftTerm, confirmed, members, "");
     }
 
-    /// @param name empty until the member has started once
+    /// @param name empty until the member's first start
     public record Member(
             MemberId id,
             String name,
@@ -35,7 +35,7 @@ public record Membership(
             clientUrls = List.copyOf(clientUrls);
         }
 
-        /// The name, or the id while there is none yet.
+        /// Returns the name, or the ID if the member has no name yet.
         public String label() {
             return name.isEmpty() ? id.toString() : name;
         }

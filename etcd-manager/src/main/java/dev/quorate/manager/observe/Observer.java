@@ -45,15 +45,15 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
-/// Asks every host and every member what it is, side by side, each with its own deadline: a frozen
-/// member delays nobody else, and a member that does not answer is a fact.
+/// Inspects all hosts and probes all members concurrently. Each probe has its own deadline, so a
+/// frozen member does not delay the others. A missing response is a result, not an error.
 ///
-/// It is worth keeping for as long as the specification is the same.
+/// An observer caches results and should be reused while the spec is unchanged.
 public final class Observer {
     private static final Logger LOG = LoggerFactory.getLogger(Observer.class);
 
-    /// What takes a moment may take seconds on a disk under load. One that hangs costs it once:
-    /// until that look comes back there is no other.
+    /// Generous, because a loaded disk can take seconds. A hung disk costs this timeout only once,
+    /// since no new inspection starts until the previous one returns.
     private static final Duration INSPECTION_MAX = Duration.ofSeconds(10);
 
     private final Etcd etcd;
@@ -62,16 +62,15 @@ public final class Observer {
     private final FanOut sideBySide;
     private final ExpectedFlags expected;
 
-    /// What was found of the same command line before is found of it again.
+    /// Caches the drift of each host's command line.
     private final Map<HostSpec, Compared> compared = new ConcurrentHashMap<>();
 
-    /// etcd's id of the cluster, as the records of its hosts tell it: who else answers where a disk
-    /// hangs is not to be taken for its member.
+    /// etcd's cluster ID according to the identity records. It prevents mistaking a foreign etcd
+    /// for the member of a host whose disk hangs.
     private volatile Optional<Long> clusterId = Optional.empty();
 
     private record Compared(String member, List<String> commandLine, List<String> drift) {}
 
-    /// @param expected what members should be told
     public Observer(
             Etcd etcd, Host hosts, InstantSource clock, FanOut sideBySide, ExpectedFlags expected) {
         this.etcd = etcd;
@@ -81,8 +80,8 @@ public final class Observer {
         this.expected = expected;
     }
 
-    /// @param deadline for each call to a member; the whole observation takes at most three of them
-    ///   while the members agree on who leads, and what a host's disk takes to tell
+    /// @param deadline the timeout for each call to a member. While the members agree on the
+    ///   leader, an observation takes at most three timeouts plus the disk inspection.
     public ClusterView observe(ClusterSpec spec, ExpectedOwner owner, Duration deadline)
             throws InterruptedException {
         var seen = sideBySide.ask(spec.hosts(), host -> look(host, owner, deadline));
@@ -96,10 +95,10 @@ public final class Observer {
                 clock.instant(), membership, new IdentityConflicts(looks, membership).resolved());
     }
 
-    /// On a host without a record of ours, as on a spare one, the records of the others tell whose
-    /// etcd answers. Where they are out of reach nobody can.
+    /// Checks which cluster a responding etcd belongs to. A host without a record, such as a spare,
+    /// relies on the other hosts' records. If those are unreachable, the response is discarded.
     ///
-    /// @param allRead whether there can be no record but those that were read
+    /// @param allRead whether all hosts were inspected
     private HostView toldApart(HostView at, boolean allRead) {
         var ours = clusterId;
         if (at.answered().isEmpty()) {
@@ -115,7 +114,7 @@ public final class Observer {
                 ? at
                 : at.answering(
                         new NoResponse(
-                                "nobody can tell whose etcd answers while a host is out of reach"));
+                                "cannot identify the responding etcd while a host is unreachable"));
     }
 
     private Look look(HostSpec host, ExpectedOwner owner, Duration deadline) {
@@ -160,7 +159,8 @@ public final class Observer {
     }
 
     private Optional<MemberId> writerUnlikeRecord(ExpectedOwner owner, HostFacts facts) {
-        var record = facts.identity().filter(who -> who.clusterUid().equals(owner.clusterUid()));
+        var record =
+                facts.identity().filter(found -> found.clusterUid().equals(owner.clusterUid()));
         var cluster = record.flatMap(IdentityRecord::clusterId).or(() -> clusterId);
         return record.flatMap(IdentityRecord::memberId)
                 .flatMap(id ->
@@ -182,23 +182,22 @@ public final class Observer {
                 answer);
     }
 
-    /// What cannot be read, and why: some exceptions say it by their class or leave out the path.
+    /// Describes a read error. Some exceptions omit the cause or the path from their message.
     private static String told(HostSpec host, IOException unreadable) {
         return switch (unreadable) {
-            case AccessDeniedException denied -> denied.getFile() + " may not be read by this user";
+            case AccessDeniedException denied -> denied.getFile() + ": permission denied";
             case FileSystemException file -> String.valueOf(file.getMessage());
             default -> "%s: %s".formatted(host.dataDir(), unreadable.getMessage());
         };
     }
 
-    /// A member may serve all the same: a slow disk, or files that are not for us to read, are no
-    /// reason to miss it.
+    /// Probes a host that could not be inspected. Its member may be healthy despite a slow disk or
+    /// unreadable files.
     private ProbeResult askUnseen(HostSpec host, Duration deadline) throws InterruptedException {
         var expected = clusterId;
         return expected.isPresent()
                 ? ask(host, expected, deadline)
-                : new NoResponse(
-                        "its host cannot be looked at, so nobody can tell whose member is there");
+                : new NoResponse("cannot identify the member because its host cannot be inspected");
     }
 
     private ProbeResult ask(HostSpec host, Optional<Long> expected, Duration deadline)
@@ -248,7 +247,7 @@ public final class Observer {
                         facts.logEnd(),
                         facts.otherVolume(),
                         identity.filter(DataOwner::ours)
-                                .map(who -> drift(host, who, facts))
+                                .map(record -> drift(host, record, facts))
                                 .orElse(List.of()),
                         facts.failure().cause() == MemberFailure.Cause.DISK_FULL
                                         && facts.freeBytes() >= 0
@@ -273,14 +272,14 @@ public final class Observer {
         return drift;
     }
 
-    /// What ended a member that does not run; being stopped or killed is no trouble of its own. One
-    /// that has not begun yet has ended of nothing: what the log tells is its predecessor's.
+    /// Returns the cause of the member's exit; being stopped or killed does not count. If the
+    /// member has never started, the log is its predecessor's and is ignored.
     private static Optional<Trouble> trouble(HostFacts facts) {
         var failure = facts.failure();
         var begun =
                 facts.identity()
-                        .map(who ->
-                                switch (who.state()) {
+                        .map(record ->
+                                switch (record.state()) {
                                     case PERMITTED, PLACED -> false;
                                     case STARTED, JOINED -> true;
                                 })
@@ -291,7 +290,7 @@ public final class Observer {
         return switch (failure.cause()) {
             case NONE -> Optional.empty();
             case CORRUPT -> Optional.of(new Trouble(true, false, text(failure)));
-            // etcd reads flags and files and listens before it opens its data
+            // etcd reads its flags and files and opens its ports before it opens its data
             // (server/embed/etcd.go, StartEtcd).
             case PORT_TAKEN, TLS_FILES, CONFIG ->
                     Optional.of(new Trouble(false, true, text(failure)));
@@ -333,11 +332,12 @@ public final class Observer {
             case MemberRecord.Absent _ -> Optional.empty();
             case MemberRecord.Present(var found) -> Optional.of(identity(owner, found));
             case MemberRecord.Damaged(var problem) ->
-                    Optional.of(DataOwner.foreign("a record that cannot be read: " + problem));
+                    Optional.of(DataOwner.foreign("an unreadable identity record: " + problem));
             case MemberRecord.Newer(var format) ->
                     Optional.of(
                             DataOwner.foreign(
-                                    "a record of a newer Quorate (format %d)".formatted(format)));
+                                    "an identity record from a newer Quorate version (format %d)"
+                                            .formatted(format)));
         };
     }
 
@@ -353,7 +353,7 @@ public final class Observer {
                         + found.cluster()
                         + (found.managerUid().equals(owner.managerUid())
                                 ? ""
-                                : ", which another manager owns"),
+                                : ", managed by another Quorate instance"),
                 found.incarnation(),
                 found.member(),
                 found.memberId(),
@@ -365,16 +365,17 @@ public final class Observer {
                 });
     }
 
-    /// From a member that reads through the quorum if there is one; else from any, unconfirmed.
+    /// Fetches the member list, preferably from a member that serves linearizable reads. Otherwise
+    /// the list is unconfirmed.
     private Optional<Membership> membership(List<HostView> seen, Duration deadline)
             throws InterruptedException {
         var askable =
                 seen.stream()
-                        .filter(at -> at.answered().map(said -> !said.learner()).orElse(false))
+                        .filter(at -> at.answered().map(status -> !status.learner()).orElse(false))
                         .sorted(
                                 Comparator.comparing(at ->
                                         at.answered()
-                                                .map(said -> !said.linearizable())
+                                                .map(status -> !status.linearizable())
                                                 .orElse(true)))
                         .toList();
         for (var at : askable) {
@@ -384,35 +385,35 @@ public final class Observer {
                 return Optional.of(
                         membership(list, confirmed ? split(at, list, askable, deadline) : ""));
             } catch (EtcdException silent) {
-                LOG.debug("no member list from {}", at.host().name(), silent);
+                LOG.debug("cannot get the member list from {}", at.name(), silent);
             }
         }
         return Optional.empty();
     }
 
-    /// Whether another member reads through a quorum that this one knows nothing of, as when
-    /// somebody has forced a new cluster on a member's data while the others went on. Both have the
-    /// same ids and certificates; what tells them apart is whom they follow, and then their lists.
+    /// Detects a second quorum, as after `--force-new-cluster` on one member while the others keep
+    /// running. Both clusters have the same IDs and certificates, and differ only in their leaders
+    /// and member lists.
     ///
-    /// @param list what `first` told
+    /// @param list the member list reported by `first`
     private String split(HostView first, MemberList list, List<HostView> askable, Duration deadline)
             throws InterruptedException {
         for (var at : askable) {
-            var said = at.answered().orElseThrow();
-            if (!said.linearizable()
-                    || said.leader().equals(first.answered().flatMap(Answered::leader))) {
+            var status = at.answered().orElseThrow();
+            if (!status.linearizable()
+                    || status.leader().equals(first.answered().flatMap(Answered::leader))) {
                 continue;
             }
             try {
                 var other = etcd.members(endpoint(at.host()), true, deadline);
-                // A change between the two questions is no contradiction.
+                // A membership change between the two requests is not a split.
                 if (!ids(other).equals(ids(list))
                         && !ids(etcd.members(endpoint(first.host()), true, deadline))
                                 .equals(ids(other))) {
-                    return "%s, and %s".formatted(told(first, list), told(at, other));
+                    return "%s; %s".formatted(told(first, list), told(at, other));
                 }
             } catch (EtcdException silent) {
-                LOG.debug("no member list from {}", at.host().name(), silent);
+                LOG.debug("cannot get the member list from {}", at.name(), silent);
             }
         }
         return "";
@@ -423,9 +424,9 @@ public final class Observer {
     }
 
     private static String told(HostView at, MemberList list) {
-        return "%s says that the members are %s"
+        return "%s lists the members %s"
                 .formatted(
-                        at.identity().map(DataOwner::member).orElse(at.host().name()),
+                        at.identity().map(DataOwner::member).orElse(at.name()),
                         list.members().stream()
                                 .map(member -> member(member).label())
                                 .collect(Collectors.joining(", ")));

@@ -5,15 +5,15 @@ import dev.quorate.manager.spec.value.MemberId;
 import java.util.List;
 import java.util.Optional;
 
-/// What the client endpoint of a host said when it was asked.
+/// The result of probing a host's client endpoint.
 public sealed interface ProbeResult {
-    /// No account of itself within the deadline.
+    /// The endpoint returned no status within the deadline.
     record NoResponse(String reason) implements ProbeResult {}
 
-    /// Somebody else's member answers there.
+    /// A member of another cluster responded.
     ///
-    /// @param clusterId etcd's id of the cluster it belongs to
-    /// @param expected that of the cluster whose member should answer
+    /// @param clusterId the ID of that cluster
+    /// @param expected the ID of the observed cluster
     record ForeignCluster(long clusterId, long expected) implements ProbeResult {
         public String told() {
             return "its endpoint belongs to cluster %016x, expected %016x"
@@ -21,13 +21,13 @@ public sealed interface ProbeResult {
         }
     }
 
-    /// @param member the id under which it runs
-    /// @param clusterId etcd's id of the cluster it belongs to
-    /// @param leader absent when it knows none
-    /// @param linearizable whether it served a read through the quorum
-    /// @param serializable whether it served a read of its own data
-    /// @param alarms that concern this member
-    /// @param errors in etcd's words: all alarms of the cluster, too
+    /// A member's status.
+    ///
+    /// @param leader empty if the member knows no leader
+    /// @param linearizable whether it served a linearizable read
+    /// @param serializable whether it served a serializable read
+    /// @param alarms the alarms of this member
+    /// @param errors etcd's error strings, which include all alarms of the cluster
     record Answered(
             MemberId member,
             long clusterId,

@@ -1,16 +1,15 @@
 package dev.quorate.manager.observe;
 
-/// The arithmetic of a raft quorum: unknown counts as failed, learners do not count.
+/// Raft quorum arithmetic. Members in an unknown state count as failed, and learners do not count.
 ///
-/// @param voters how many members have a vote
-/// @param healthy how many of them serve reads through the quorum
+/// @param healthy the number of voters that serve linearizable reads
 public record Quorum(int voters, int healthy) {
-    /// How many voters must agree.
+    /// Returns the number of voters required for quorum.
     public int need() {
         return voters / 2 + 1;
     }
 
-    /// How many healthy voters may still fail; negative when the quorum is lost.
+    /// Returns how many more voters may fail; negative if quorum is lost.
     public int tolerate() {
         return healthy - need();
     }
@@ -21,7 +20,6 @@ public record Quorum(int voters, int healthy) {
 
     @Override
     public String toString() {
-        return "voters %d healthy %d need %d tolerate %d"
-                .formatted(voters, healthy, need(), tolerate());
+        return "%d/%d healthy, %d required".formatted(healthy, voters, need());
     }
 }

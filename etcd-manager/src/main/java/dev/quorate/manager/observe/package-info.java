@@ -1,4 +1,4 @@
-/// Hosts and etcd, as they are now.
+/// Observes the current state of a cluster's hosts and members.
 @NullMarked
 package dev.quorate.manager.observe;
 

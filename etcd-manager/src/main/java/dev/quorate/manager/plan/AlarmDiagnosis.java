@@ -1,6 +1,7 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Text;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -9,16 +10,16 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// What etcd's own alarms mean, and what they ask of a person. No alarm is ever disarmed unasked:
-/// it is what keeps etcd from making things worse.
-record AlarmDiagnosis(PlanContext situation) {
+/// Explains etcd's alarms and how to resolve them. Quorate never disarms an alarm automatically,
+/// because alarms prevent further damage.
+record AlarmDiagnosis(PlanContext context) {
     private static final String NOSPACE = "NOSPACE";
     private static final String CORRUPT = "CORRUPT";
-    private static final String CHECKED = "etcd takes no writes: by its own check";
+    private static final String CHECKED = "etcd rejects writes (CORRUPT alarm):";
 
     List<Refuse> concerns() {
         var concerns = new ArrayList<Refuse>();
-        var alarms = new TreeMap<>(situation.view().alarms());
+        var alarms = new TreeMap<>(context.view().alarms());
         var corrupt = alarms.remove(CORRUPT);
         if (corrupt != null) {
             concerns.add(corrupt(corrupt));
@@ -32,43 +33,43 @@ record AlarmDiagnosis(PlanContext situation) {
             concerns.add(
                     new Refuse(
                             ErrorCode.ALARM,
-                            "etcd raises " + String.join(", ", alarms.keySet()),
+                            "etcd has active alarms: " + String.join(", ", alarms.keySet()),
                             "quorate cluster status -c %s -o wide"
-                                    .formatted(situation.spec().name())));
+                                    .formatted(context.spec().name())));
         }
         return concerns;
     }
 
     private List<String> members(Set<MemberId> raisedBy) {
-        return situation.view().members().stream()
+        return context.view().members().stream()
                 .filter(seen -> raisedBy.contains(seen.member().id()))
                 .map(seen -> seen.member().label())
                 .toList();
     }
 
-    /// To remove a member disarms nothing that it has raised.
+    /// Explains an alarm of a removed member. Removing a member does not disarm its alarms.
     private Refuse outlasting(String alarm) {
         return new Refuse(
                 ErrorCode.valueOf(alarm),
-                "etcd takes no writes: the alarm %s outlasts its member, which was removed"
+                "etcd rejects writes: the %s alarm of a removed member is still active"
                         .formatted(alarm),
-                "quorate etcdctl -c %s -- alarm disarm".formatted(situation.spec().name()));
+                "quorate etcdctl -c %s -- alarm disarm".formatted(context.spec().name()));
     }
 
-    /// With this alarm etcd refuses all changes (`server/etcdserver/corrupt.go`, applierV3Corrupt).
-    /// Its check names those whose hash differs from that of a quorum, and nobody where there is no
-    /// such quorum. That of 3.5 never names anybody.
+    /// Explains a CORRUPT alarm, which makes etcd reject all writes
+    /// (`server/etcdserver/corrupt.go`, applierV3Corrupt). The alarm names the members whose hash
+    /// differs from a quorum's. It names no member if no quorum agrees, and never names one in 3.5.
     private Refuse corrupt(Set<MemberId> raisedBy) {
         if (raisedBy.contains(MemberId.NONE)) {
-            return unclear("copies of the data differ");
+            return unclear("the members' data differs");
         }
         var members = members(raisedBy);
         return members.isEmpty() ? outlasting(CORRUPT) : corrupt(members);
     }
 
     private Refuse corrupt(List<String> members) {
-        var name = situation.spec().name();
-        var voters = situation.view().voters();
+        var name = context.spec().name();
+        var voters = context.view().voters();
         var others =
                 voters.stream()
                         .filter(seen -> !members.contains(seen.member().label()))
@@ -76,48 +77,44 @@ record AlarmDiagnosis(PlanContext situation) {
                         .count();
         var clear = members.size() == 1 && others >= 2 && others > voters.size() / 2;
         var finding =
-                "the data of %s differs from the others'".formatted(String.join(", ", members));
+                "the data of %s differs from the other members"
+                        .formatted(String.join(", ", members));
         return clear
                 ? new Refuse(
                         ErrorCode.CORRUPT,
-                        "%s %s; the %d others agree with each other"
-                                .formatted(CHECKED, finding, others),
-                        "quorate member replace %s -c %s, then: quorate etcdctl -c %s -- alarm disarm"
+                        "%s %s; the other %d members agree".formatted(CHECKED, finding, others),
+                        "quorate member replace %s -c %s\nquorate etcdctl -c %s -- alarm disarm"
                                 .formatted(members.getFirst(), name, name))
                 : unclear(finding);
     }
 
     private Refuse unclear(String finding) {
-        var name = situation.spec().name();
+        var name = context.spec().name();
         return new Refuse(
                 ErrorCode.CORRUPT,
-                "%s %s; it does not tell which copy is right, so all are kept as they are"
+                "%s %s; the correct copy is unknown, so no member is replaced"
                         .formatted(CHECKED, finding),
-                "compare them before anything else: quorate etcdctl -c %s -- endpoint hashkv"
-                                .formatted(name)
-                        + " --cluster; if most agree, replace the others, then: quorate etcdctl"
-                        + " -c %s -- alarm disarm; if not, restore: quorate restore plan -c %s"
-                                .formatted(name, name)
-                        + " --latest --as NAME --local %d"
-                                .formatted(situation.spec().membersAnew()));
+                "quorate etcdctl -c %1$s -- endpoint hashkv --cluster  # compare the members first\nquorate etcdctl -c %1$s -- alarm disarm  # if a majority agrees, after replacing the others\n%2$s  # if no majority agrees"
+                        .formatted(name, context.restoreCommand()));
     }
 
-    /// A full database is no lost one, and another member would be as full.
+    /// Explains a NOSPACE alarm. Replacing a member would not help, because the new database would
+    /// be just as full.
     private Refuse noSpace(List<String> members) {
-        var name = situation.spec().name();
+        var name = context.spec().name();
         return new Refuse(
                 ErrorCode.NOSPACE,
-                "the database of %s has reached its quota of %d MiB: etcd takes reads and deletes"
-                                .formatted(
-                                        String.join(", ", members),
-                                        situation.spec().etcd().quotaBytes() >> 20)
-                        + " only. Nothing is lost, and nobody is replaced",
-                // Deleting alone frees nothing: old revisions stay until they are compacted.
-                "delete what is not needed, then: quorate etcdctl -c %s -- --command-timeout=1h compaction --physical REVISION, with the"
-                                .formatted(name)
-                        + " revision that quorate cluster status -c %s shows; then: quorate etcdctl -c %s"
-                                .formatted(name, name)
-                        + " -- --command-timeout=1h defrag --cluster, and: quorate etcdctl -c %s -- alarm disarm"
-                                .formatted(name));
+                "etcd accepts only reads and deletes (NOSPACE alarm): the database of %s has reached its quota of %s; no data is lost"
+                        .formatted(
+                                String.join(", ", members),
+                                Text.size(context.spec().etcd().quotaBytes())),
+                // Deleting keys frees no space until their old revisions are compacted.
+                ("delete the keys that you do not need\n"
+                     + "quorate cluster status -c %1$s  # shows the current REVISION\n"
+                     + "quorate etcdctl -c %1$s -- --command-timeout=1h compaction --physical"
+                     + " REVISION\n"
+                     + "quorate etcdctl -c %1$s -- --command-timeout=1h defrag --cluster\n"
+                     + "quorate etcdctl -c %1$s -- alarm disarm")
+                        .formatted(name));
     }
 }

@@ -1,6 +1,7 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Text;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.DataOwner.Stage;
 import dev.quorate.manager.observe.HostView;
@@ -20,38 +21,36 @@ import dev.quorate.manager.plan.model.PlanStep.StartMode;
 import java.util.List;
 import java.util.Optional;
 
-/// Founds a cluster: all its first members together, from one static configuration.
+/// Bootstraps a cluster by starting all initial members with one static configuration.
 ///
-/// Adding one by one would cost 5 s a member, since strict reconfiguration wants each to have been
-/// connected so long (`server/etcdserver/server.go`, mayAddMember). It is safe because every host
-/// was seen vacant and carries a permit of this very incarnation, because a permit is used up by
-/// one start, and because `new` is never written again once one member is latched.
+/// Adding members one at a time would take 5s each, because strict reconfiguration requires every
+/// member to have been connected that long (`server/etcdserver/server.go`, mayAddMember). Static
+/// bootstrap is safe because every host was observed empty and has a start permit for this
+/// incarnation, a permit allows only one start, and `--initial-cluster-state=new` is never used
+/// after a member ID has been recorded.
 ///
-/// A restored cluster is founded alike, on data that the official tool has rebuilt: its members
-/// never see `new` at all.
+/// A restored cluster is bootstrapped the same way from data built by etcd's restore tool. Its
+/// members never start with `new`.
 final class BootstrapPlanner {
-    private final PlanContext situation;
+    private final PlanContext context;
     private final String incarnation;
     private final List<Placement> placements;
     private final boolean restored;
 
     private BootstrapPlanner(
-            PlanContext situation,
-            String incarnation,
-            List<Placement> placements,
-            boolean restored) {
-        this.situation = situation;
+            PlanContext context, String incarnation, List<Placement> placements, boolean restored) {
+        this.context = context;
         this.incarnation = incarnation;
         this.placements = placements;
         this.restored = restored;
     }
 
-    static Decision create(PlanContext situation, String incarnation, List<Placement> placements) {
-        return new BootstrapPlanner(situation, incarnation, placements, false).decide();
+    static Decision create(PlanContext context, String incarnation, List<Placement> placements) {
+        return new BootstrapPlanner(context, incarnation, placements, false).decide();
     }
 
-    static Decision restore(PlanContext situation, String incarnation, List<Placement> placements) {
-        return new BootstrapPlanner(situation, incarnation, placements, true).decide();
+    static Decision restore(PlanContext context, String incarnation, List<Placement> placements) {
+        return new BootstrapPlanner(context, incarnation, placements, true).decide();
     }
 
     private Decision decide() {
@@ -80,8 +79,9 @@ final class BootstrapPlanner {
             }
         }
         if (!assembled()) {
-            return situation.waitFor(
-                    "%d members are finding each other".formatted(placements.size()),
+            return context.waitFor(
+                    "waiting for %s to form a cluster"
+                            .formatted(Text.count(placements.size(), "member")),
                     PlanContext.PATIENCE,
                     notAssembled());
         }
@@ -94,9 +94,8 @@ final class BootstrapPlanner {
         return new Converged("%1$d/%1$d members healthy".formatted(placements.size()));
     }
 
-    private HostView at(Placement placement) {
-        return situation
-                .view()
+    private HostView hostOf(Placement placement) {
+        return context.view()
                 .host(placement.host())
                 .orElseThrow(() ->
                         new IllegalStateException(
@@ -104,36 +103,36 @@ final class BootstrapPlanner {
     }
 
     private Optional<Decision> obstacle(Placement placement) {
-        var at = at(placement);
-        var host = placement.host();
-        if (!at.reachable()) {
-            return Optional.of(situation.unseen(at, "it is not known to be empty"));
+        var host = hostOf(placement);
+        var hostName = placement.host();
+        if (!host.reachable()) {
+            return Optional.of(context.unseen(host, "cannot confirm that host %s is empty"));
         }
-        var identity = at.identity();
-        if (identity.isEmpty() && (at.data() != Data.NONE || at.running())) {
-            return Optional.of(occupied(at, "data or a process without a record of its owner"));
+        var identity = host.identity();
+        if (identity.isEmpty() && (host.data() != Data.NONE || host.running())) {
+            return Optional.of(
+                    occupied(host, "data or a running process without an identity record"));
         }
         if (identity.isPresent() && !ofThisFounding(identity.get())) {
-            return Optional.of(occupied(at, identity.get().owner()));
+            return Optional.of(occupied(host, identity.get().owner()));
         }
-        if (served() && !hasItsData(at)) {
+        if (served() && !hasItsData(host)) {
             return Optional.of(
                     new Refuse(
                             ErrorCode.DATA_LOST,
-                            "%s on %s has served, and its data is gone: its id must not run again"
-                                    .formatted(placement.member(), host),
-                            "replace it, then run the same command again: quorate member replace %1$s -c %2$s; or, without a quorum, begin anew: quorate cluster destroy %2$s"
-                                    .formatted(placement.member(), situation.spec().name())));
+                            "cannot start %s on %s: the member has already served clients and its data is missing, so its ID must not be reused"
+                                    .formatted(placement.member(), hostName),
+                            "quorate member replace %1$s -c %2$s  # then run the same command again\nquorate cluster destroy %2$s  # to start over if there is no quorum"
+                                    .formatted(placement.member(), context.spec().name())));
         }
-        if (permitUsedUp(at) && !neverBegan(at)) {
+        if (permitUsedUp(host) && !neverBegan(host)) {
             return Optional.of(
                     new Refuse(
                             ErrorCode.FIRST_START_LOST,
-                            "%s on %s used its permit, and there is no data: it may have been lost"
-                                            .formatted(placement.member(), host)
-                                    + " after it had a vote",
-                            "set this attempt aside and begin again: quorate cluster destroy %s"
-                                    .formatted(situation.spec().name())));
+                            "cannot start %s on %s: the member was started before and has no data, which may have been lost after it voted"
+                                    .formatted(placement.member(), hostName),
+                            "quorate cluster destroy %s  # quarantines this attempt so that you can start over"
+                                    .formatted(context.spec().name())));
         }
         return Optional.empty();
     }
@@ -142,49 +141,52 @@ final class BootstrapPlanner {
         return identity.ours() && identity.incarnation().equals(incarnation);
     }
 
-    /// The first member is latched once all of them serve. From then on clients may have written,
-    /// and nobody begins anew.
+    /// Returns whether clients may have written to the cluster, in which case no member may start
+    /// empty again. The first member ID is recorded only after all members are healthy.
     private boolean served() {
         return placements.stream()
-                .flatMap(placement -> at(placement).identity().stream())
-                .anyMatch(who -> ofThisFounding(who) && who.stage() == Stage.JOINED);
+                .flatMap(placement -> hostOf(placement).identity().stream())
+                .anyMatch(record -> ofThisFounding(record) && record.stage() == Stage.JOINED);
     }
 
-    private static boolean hasItsData(HostView at) {
-        return at.data() == Data.PRESENT
-                && at.identity()
-                        .filter(who -> who.stage() == Stage.STARTED || who.stage() == Stage.JOINED)
+    private static boolean hasItsData(HostView host) {
+        return host.data() == Data.PRESENT
+                && host.identity()
+                        .filter(record ->
+                                record.stage() == Stage.STARTED || record.stage() == Stage.JOINED)
                         .isPresent();
     }
 
-    private static boolean permitUsedUp(HostView at) {
-        return at.identity().map(who -> who.stage() == Stage.STARTED).orElse(false)
-                && at.data() != Data.PRESENT
-                && !at.running();
+    private static boolean permitUsedUp(HostView host) {
+        return host.identity().map(record -> record.stage() == Stage.STARTED).orElse(false)
+                && host.data() != Data.PRESENT
+                && !host.running();
     }
 
-    /// etcd itself says that it ended before it opened its data, so nothing was lost.
-    private static boolean neverBegan(HostView at) {
-        return at.data() == Data.NONE
-                && at.trouble().map(HostView.Trouble::beforeData).orElse(false);
+    /// Returns whether etcd's log shows that it exited before opening its data directory, so that
+    /// no data was lost.
+    private static boolean neverBegan(HostView host) {
+        return host.data() == Data.NONE
+                && host.trouble().map(HostView.Trouble::beforeData).orElse(false);
     }
 
-    private Decision occupied(HostView at, String owner) {
+    private Decision occupied(HostView host, String owner) {
         return new Refuse(
                 ErrorCode.HOST_OCCUPIED,
-                "%s on host %s holds %s".formatted(at.host().dataDir(), at.host().name(), owner),
-                "name another data directory or host in a specification; then: "
+                "cannot use %s on host %s: it contains %s"
+                        .formatted(host.host().dataDir(), host.name(), owner),
+                "choose another data directory or host in a spec file\n"
                         + (restored
-                                ? "run that restore again with -f FILE"
+                                ? "run the same restore again with -f FILE"
                                 : "quorate cluster create %s -f FILE"
-                                        .formatted(situation.spec().name())));
+                                        .formatted(context.spec().name())));
     }
 
     private Optional<Decision> permit(Placement placement) {
-        var at = at(placement);
-        if (at.identity().isEmpty() || (permitUsedUp(at) && neverBegan(at))) {
-            // Asked before the next permit, behind which the cause could not be seen any more.
-            var loop = situation.crashLoop(at);
+        var host = hostOf(placement);
+        if (host.identity().isEmpty() || (permitUsedUp(host) && neverBegan(host))) {
+            // Check before preparing the host again, which would hide the cause of the exit.
+            var loop = context.crashLoop(host);
             if (loop.isPresent()) {
                 return Optional.of(loop.get());
             }
@@ -198,63 +200,62 @@ final class BootstrapPlanner {
                                     incarnation,
                                     Optional.empty());
             return Optional.of(
-                    situation
-                            .gate()
+                    context.gate()
                             .pass(
                                     step,
-                                    at.identity().isEmpty()
+                                    host.identity().isEmpty()
                                             ? "the host is empty"
-                                            : "its first start ended before there was data"));
+                                            : "the first start failed before any data was"
+                                                    + " written"));
         }
         return Optional.empty();
     }
 
     private Optional<Decision> place(Placement placement) {
-        if (restored && at(placement).data() == Data.NONE) {
+        if (restored && hostOf(placement).data() == Data.NONE) {
             return Optional.of(
-                    situation
-                            .gate()
+                    context.gate()
                             .pass(
                                     new InstallRestoredData(
                                             placement.host(), placement.member(), incarnation),
-                                    "its host is permitted"));
+                                    "the host is prepared"));
         }
         return Optional.empty();
     }
 
     private Optional<Decision> start(Placement placement) {
-        var at = at(placement);
-        if (at.running()) {
+        var host = hostOf(placement);
+        if (host.running()) {
             return Optional.empty();
         }
-        var stage = at.identity().map(DataOwner::stage).orElse(Stage.PERMITTED);
+        var stage = host.identity().map(DataOwner::stage).orElse(Stage.PERMITTED);
         if (restored || stage == Stage.JOINED || stage == Stage.STARTED) {
-            return Optional.of(situation.resume(at, "its data is in place"));
+            return Optional.of(context.resume(host, "the data is in place"));
         }
-        var loop = situation.crashLoop(at);
+        var loop = context.crashLoop(host);
         if (loop.isPresent()) {
             return Optional.of(loop.get());
         }
         return Optional.of(
-                situation
-                        .gate()
+                context.gate()
                         .pass(
                                 new StartMember(
                                         placement.host(),
                                         placement.member(),
                                         new StartMode.Bootstrap(incarnation, peers())),
-                                "every host was seen empty and is permitted"));
+                                "all hosts were empty and are prepared"));
     }
 
     private List<Peer> peers() {
         return placements.stream()
-                .map(placement -> new Peer(placement.member(), at(placement).host().peerUrl()))
+                .map(placement -> new Peer(placement.member(), hostOf(placement).host().peerUrl()))
                 .toList();
     }
 
-    /// All members answer through one quorum, and the list has them and nobody else.
+    /// Returns whether all initial members serve linearizable reads in the same cluster, and the
+    /// cluster has no other members.
     private boolean assembled() {
-        var view = situation.view();
+        var view = context.view();
         var list = view.membership().filter(seen -> seen.confirmed());
         if (list.isEmpty() || list.get().members().size() != placements.size()) {
             return false;
@@ -262,13 +263,14 @@ final class BootstrapPlanner {
         var clusterId = list.get().clusterId();
         return placements.stream()
                 .allMatch(placement ->
-                        at(placement)
+                        hostOf(placement)
                                 .answered()
-                                .filter(said -> said.linearizable())
-                                .filter(said -> said.clusterId() == clusterId)
-                                .flatMap(said -> list.get().member(said.member()))
+                                .filter(status -> status.linearizable())
+                                .filter(status -> status.clusterId() == clusterId)
+                                .flatMap(status -> list.get().member(status.member()))
                                 .filter(member ->
-                                        member.peerUrls().contains(at(placement).host().peerUrl()))
+                                        member.peerUrls()
+                                                .contains(hostOf(placement).host().peerUrl()))
                                 .isPresent());
     }
 
@@ -276,40 +278,39 @@ final class BootstrapPlanner {
         var silent =
                 placements.stream()
                         .filter(placement ->
-                                at(placement)
+                                hostOf(placement)
                                         .answered()
-                                        .filter(said -> said.linearizable())
+                                        .filter(status -> status.linearizable())
                                         .isEmpty())
                         .map(Placement::member)
                         .toList();
         return new Refuse(
                 ErrorCode.BOOTSTRAP_TIMEOUT,
-                "after %d s these members do not serve: %s"
-                        .formatted(PlanContext.PATIENCE.toSeconds(), String.join(", ", silent)),
-                "read a log: quorate member logs %s -c %s"
+                "members are not healthy after %s: %s"
+                        .formatted(Text.duration(PlanContext.PATIENCE), String.join(", ", silent)),
+                "quorate member logs %s -c %s"
                         .formatted(
                                 silent.isEmpty()
                                         ? placements.getFirst().member()
                                         : silent.getFirst(),
-                                situation.spec().name()));
+                                context.spec().name()));
     }
 
     private Optional<Decision> latch(Placement placement) {
-        var at = at(placement);
-        var identity = at.identity().orElseThrow();
+        var host = hostOf(placement);
+        var identity = host.identity().orElseThrow();
         if (identity.stage() == Stage.JOINED) {
             return Optional.empty();
         }
-        var said = at.answered().orElseThrow();
+        var status = host.answered().orElseThrow();
         return Optional.of(
-                situation
-                        .gate()
+                context.gate()
                         .pass(
                                 new RecordMemberId(
                                         placement.host(),
                                         placement.member(),
-                                        said.member(),
-                                        said.clusterId()),
-                                "it serves, and so do all others"));
+                                        status.member(),
+                                        status.clusterId()),
+                                "all members are healthy"));
     }
 }

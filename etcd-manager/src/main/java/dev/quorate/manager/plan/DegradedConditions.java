@@ -16,17 +16,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// What keeps a cluster from being as it should be and is not acted upon unasked, each with what a
-/// person can do about it.
-record DegradedConditions(PlanContext situation) {
+/// Reports the problems that automatic repair does not fix, each with a remedy for the operator.
+record DegradedConditions(PlanContext context) {
     List<Decision> all() {
         var concerns = new ArrayList<Decision>();
-        for (var seen : situation.view().voters()) {
+        for (var seen : context.view().voters()) {
             ofVoter(seen).ifPresent(concerns::add);
         }
         tooMany().ifPresent(concerns::add);
-        for (var at : situation.view().hosts()) {
-            drift(at).ifPresent(concerns::add);
+        for (var host : context.view().hosts()) {
+            drift(host).ifPresent(concerns::add);
         }
         return concerns;
     }
@@ -42,55 +41,56 @@ record DegradedConditions(PlanContext situation) {
             case UNSTARTED -> Optional.of(unstarted(seen));
             case HEALTHY ->
                     seen.host()
-                            .flatMap(at ->
-                                    unseen(at)
-                                            ? Optional.of(unseen(seen, at))
-                                            : unrecorded(seen, at)
+                            .flatMap(host ->
+                                    unseen(host)
+                                            ? Optional.of(unseen(seen, host))
+                                            : unrecorded(seen, host)
                                                     ? Optional.of(unrecorded(seen))
                                                     : Optional.empty());
             case CRASHED ->
-                    seen.host().filter(situation::livesElsewhere).map(at -> copied(seen, at));
+                    seen.host().filter(context::livesElsewhere).map(host -> copied(seen, host));
             case LEARNING, CORRUPT -> Optional.empty();
         };
     }
 
-    private Refuse copied(MemberView seen, HostView at) {
+    private Refuse copied(MemberView seen, HostView host) {
         return new Refuse(
                 ErrorCode.IDENTITY_MISMATCH,
-                "%s is not started on host %s: a copy of it runs on another, and both might vote"
-                        .formatted(seen.member().label(), at.host().name()),
+                "cannot start %s on host %s: a copy of the member runs on another host, and both could vote"
+                        .formatted(seen.member().label(), host.name()),
                 "quorate member replace %s -c %s"
-                        .formatted(seen.member().label(), situation.spec().name()));
+                        .formatted(seen.member().label(), context.spec().name()));
     }
 
-    /// A disk that is slow now and then is nothing to tell while its member serves.
-    private static boolean unseen(HostView at) {
-        return !at.reachable() && at.trouble().isPresent();
+    /// Returns whether inspection failed with an error. An occasional slow disk is not reported
+    /// while the member is healthy.
+    private static boolean unseen(HostView host) {
+        return !host.reachable() && host.trouble().isPresent();
     }
 
-    private static boolean unrecorded(MemberView seen, HostView at) {
-        return at.reachable()
-                && at.identity()
+    private static boolean unrecorded(MemberView seen, HostView host) {
+        return host.reachable()
+                && host.identity()
                         .filter(DataOwner::ours)
-                        .filter(who -> who.id().map(seen.member().id()::equals).orElse(true))
+                        .filter(record -> record.id().map(seen.member().id()::equals).orElse(true))
                         .isEmpty();
     }
 
     private Refuse unrecorded(MemberView seen) {
         return new Refuse(
                 ErrorCode.IDENTITY_MISMATCH,
-                "%s serves, and has no record here: this manager could not start it if it ended"
+                "%s is healthy but has no identity record, so Quorate cannot restart it if it exits"
                         .formatted(seen.member().label()),
                 "quorate member replace %s -c %s"
-                        .formatted(seen.member().label(), situation.spec().name()));
+                        .formatted(seen.member().label(), context.spec().name()));
     }
 
-    private Refuse unseen(MemberView seen, HostView at) {
+    private Refuse unseen(MemberView seen, HostView host) {
         return new Refuse(
                 ErrorCode.HOST_INSPECTION_FAILED,
-                "%s serves, and could not be started if it ended: %s"
-                        .formatted(seen.member().label(), at.whyUnseen()),
-                situation.letItBeRead(at));
+                "%s is healthy, but Quorate cannot restart it if it exits: %s"
+                        .formatted(seen.member().label(), host.whyUnseen()),
+                context.letItBeRead(host));
     }
 
     private Decision silent(MemberView seen) {
@@ -103,105 +103,100 @@ record DegradedConditions(PlanContext situation) {
         if (copy.isPresent()) {
             return new Refuse(
                     ErrorCode.DUPLICATE_MEMBER,
-                    "another member runs a second time in the place of %s, and may vote twice: %s"
+                    "a duplicate of another member is running in place of %s and could vote twice: %s"
                             .formatted(member, copy.get().text()),
-                    "quorate member stop %1$s -c %2$s; then: quorate member replace %1$s -c %2$s"
-                            .formatted(member, situation.spec().name()));
+                    "quorate member stop %1$s -c %2$s\nquorate member replace %1$s -c %2$s"
+                            .formatted(member, context.spec().name()));
         }
         var lasting =
-                situation
-                        .history()
-                        .vigil()
-                        .lasting(seen.member().id(), MemberCondition.Kind.SILENT);
+                context.history().vigil().lasting(seen.member().id(), MemberCondition.Kind.SILENT);
         if (lasting.compareTo(PlanContext.PATIENCE) < 0) {
             return new Wait(
-                    "waiting for %s to serve".formatted(member),
-                    situation.now().plus(PlanContext.PATIENCE).minus(lasting));
+                    "waiting for %s to become healthy".formatted(member),
+                    context.now().plus(PlanContext.PATIENCE).minus(lasting));
         }
         return new Refuse(
                 ErrorCode.NOT_SERVING,
-                "%s %s%s; a frozen process, a slow or full disk or a cut network"
-                                .formatted(
-                                        member,
-                                        seen.host()
-                                                .filter(HostView::unreadable)
-                                                .map(at -> "does not serve, and " + at.whyUnseen())
-                                                .orElse("runs and does not serve"),
-                                        seen.host()
-                                                .flatMap(HostView::stranger)
-                                                .map(other -> ": " + other.told())
-                                                .orElse(""))
-                        + " is no loss, so it is left alone",
+                "%s %s%s; it is not replaced automatically, because the cause may be a frozen process, a slow or full disk, or a network partition"
+                        .formatted(
+                                member,
+                                seen.host()
+                                        .filter(HostView::unreadable)
+                                        .map(host -> "is unresponsive: " + host.whyUnseen())
+                                        .orElse("is running but unresponsive"),
+                                seen.host()
+                                        .flatMap(HostView::stranger)
+                                        .map(other -> ": " + other.told())
+                                        .orElse("")),
                 seen.host()
                         .filter(HostView::unreadable)
-                        .map(at -> situation.letItBeRead(at) + ifItsDiskIsLost(member))
+                        .map(host -> context.letItBeRead(host) + ifItsDiskIsLost(member))
                         .orElse(
-                                "read its log: quorate member logs %s -c %s"
-                                        .formatted(member, situation.spec().name())));
+                                "quorate member logs %s -c %s"
+                                        .formatted(member, context.spec().name())));
     }
 
-    /// Nobody can tell a dead disk from one that is slow or closed to us. The member's log lies on
-    /// it as well.
+    /// Returns the remedy for a failed disk, which Quorate cannot distinguish from a slow or
+    /// inaccessible one. The member's log is on the same disk, so reading it is not suggested.
     private String ifItsDiskIsLost(String member) {
-        return "; if its disk is lost: quorate member replace %s -c %s"
-                .formatted(member, situation.spec().name());
+        return "\nquorate member replace %s -c %s  # if the disk is lost"
+                .formatted(member, context.spec().name());
     }
 
     private Refuse unexplained(MemberView seen) {
         var member = seen.member().label();
-        var name = situation.spec().name();
-        var elsewhere = seen.host().map(at -> at.signs().otherVolume()).orElse("");
+        var name = context.spec().name();
+        var elsewhere = seen.host().map(host -> host.signs().otherVolume()).orElse("");
         if (!elsewhere.isEmpty()) {
             return new Refuse(
                     ErrorCode.VOLUME_MISSING,
-                    "the data of %s is not there, and neither is its volume: %s; nothing is taken"
-                                    .formatted(member, elsewhere)
-                            + " for lost",
-                    "mount it, and it is started; if it is lost: quorate member replace %s -c %s"
-                            .formatted(member, name));
+                    "the data volume of %s is missing and may not be mounted: %s"
+                            .formatted(member, elsewhere),
+                    mountOrReplace(member));
         }
         return new Refuse(
                 ErrorCode.IDENTITY_MISMATCH,
-                "%s is in the member list, and %s"
+                "%s is in the member list, but %s"
                         .formatted(
                                 member,
                                 seen.host()
-                                        .map(at ->
-                                                "what is on host %s is not it%s"
-                                                        .formatted(at.host().name(), owner(at)))
-                                        .orElse("none of the specification's hosts carries it")),
+                                        .map(host ->
+                                                "host %s does not have its data%s"
+                                                        .formatted(host.name(), owner(host)))
+                                        .orElse("no host in the spec has its peer URL")),
                 whereItWas(seen)
-                        .map(situation::ifItBelongsOn)
+                        .map(context::ifItBelongsOn)
                         .orElse("quorate cluster status -c " + name));
     }
 
     private Optional<HostView> whereItWas(MemberView seen) {
         return seen.host().isPresent()
                 ? Optional.empty()
-                : situation.view().hosts().stream()
-                        .filter(at ->
-                                at.identity()
+                : context.view().hosts().stream()
+                        .filter(host ->
+                                host.identity()
                                         .flatMap(DataOwner::id)
                                         .filter(seen.member().id()::equals)
                                         .isPresent())
                         .findFirst();
     }
 
-    private static String owner(HostView at) {
-        return at.identity()
+    private static String owner(HostView host) {
+        return host.identity()
                 .filter(DataOwner::ofOthers)
-                .map(identity -> ": " + identity.owner())
+                .map(identity -> ": found " + identity.owner())
                 .orElse("");
     }
 
-    /// Whether data and record are gone together.
+    /// Returns whether both the data and the identity record are missing.
     static boolean recordMissing(MemberView seen) {
         return seen.state() == State.LOST && seen.host().flatMap(HostView::identity).isEmpty();
     }
 
-    /// What a person has to decide before anything else can be done about that.
+    /// Returns the refusal for the first voter whose disk may not be mounted. Only an operator can
+    /// resolve it.
     Optional<Refuse> notMounted() {
-        return situation.view().voters().stream()
+        return context.view().voters().stream()
                 .filter(DegradedConditions::recordMissing)
                 .findFirst()
                 .map(this::notMounted);
@@ -211,89 +206,91 @@ record DegradedConditions(PlanContext situation) {
         var member = seen.member().label();
         return new Refuse(
                 ErrorCode.RECORD_MISSING,
-                "host %s has neither the data of %s nor the record beside it: the disk that holds"
-                                .formatted(hostName(seen), member)
-                        + " both may not be mounted, so nothing is taken for lost",
-                "mount it, and it is started; if it is lost: quorate member replace %s -c %s"
-                        .formatted(member, situation.spec().name()));
+                "the data and identity record of %s are both missing on host %s: the disk may not be mounted"
+                        .formatted(member, hostName(seen)),
+                mountOrReplace(member));
+    }
+
+    private String mountOrReplace(String member) {
+        return "mount the volume; the daemon then starts the member\nquorate member replace %s -c %s  # if the volume is lost"
+                .formatted(member, context.spec().name());
     }
 
     private Refuse unstarted(MemberView seen) {
         var member = seen.member().label();
-        var unreadable = seen.host().filter(at -> at.data() == Data.UNREADABLE).isPresent();
+        var unreadable = seen.host().filter(host -> host.data() == Data.UNREADABLE).isPresent();
         return new Refuse(
                 ErrorCode.NOT_STARTED,
                 unreadable
-                        ? "the data directory of %s on host %s cannot be read"
+                        ? "cannot read the data directory of %s on host %s"
                                 .formatted(member, hostName(seen))
-                        : "%s has a vote and was never started".formatted(member),
+                        : "%s is a voter but has never been started".formatted(member),
                 unreadable
-                        ? "give it back to the user that runs etcd: chown -R USER "
-                                + seen.host().orElseThrow().host().dataDir()
+                        ? "chown -R USER %s  # USER runs etcd"
+                                        .formatted(seen.host().orElseThrow().host().dataDir())
                                 + ifItsDiskIsLost(member)
-                        : "start it, or take it out: quorate member remove %s -c %s"
-                                .formatted(member, situation.spec().name()));
+                        : "quorate member remove %s -c %s  # unless you start it yourself"
+                                .formatted(member, context.spec().name()));
     }
 
     private static String hostName(MemberView seen) {
-        return seen.host().map(at -> at.host().name()).orElse("");
+        return seen.host().map(host -> host.name()).orElse("");
     }
 
     private Optional<Decision> tooMany() {
-        var wanted = situation.spec().members();
-        var voters = situation.view().voters().size();
+        var wanted = context.spec().members();
+        var voters = context.view().voters().size();
         return voters <= wanted
                 ? Optional.empty()
                 : Optional.of(
                         new Refuse(
                                 ErrorCode.TOO_MANY_VOTERS,
-                                "%d voters are wanted and there are %d, all of them alive"
-                                        .formatted(wanted, voters),
-                                "quorate cluster apply -c " + situation.spec().name()));
+                                "too many voters: " + context.voterCounts(),
+                                "quorate cluster apply -c " + context.spec().name()));
     }
 
-    /// A restart on the way to what is asked for would be unasked; so would a change of the
-    /// specification to what runs.
-    private Optional<Decision> drift(HostView at) {
-        if (!at.identity().map(DataOwner::ours).orElse(false) || !at.running()) {
+    /// Reports a member that runs with a different version or flags than the spec. Quorate neither
+    /// restarts the member nor changes the spec automatically.
+    private Optional<Decision> drift(HostView host) {
+        if (!host.identity().map(DataOwner::ours).orElse(false) || !host.running()) {
             return Optional.empty();
         }
         var differences = new ArrayList<String>();
-        var wanted = situation.spec().version().toString();
-        at.answered()
+        var wanted = context.spec().version().toString();
+        host.answered()
                 .map(Answered::version)
                 .filter(version -> !version.isEmpty() && !version.equals(wanted))
                 .ifPresent(version ->
-                        differences.add("it is etcd %s, not %s".formatted(version, wanted)));
-        differences.addAll(at.signs().drift());
+                        differences.add(
+                                "etcd version is %s, expected %s".formatted(version, wanted)));
+        differences.addAll(host.signs().drift());
         if (differences.isEmpty()) {
             return Optional.empty();
         }
-        var member = PlanContext.memberOf(at);
+        var member = PlanContext.memberOf(host);
         return Optional.of(
                 new Refuse(
                         ErrorCode.DRIFT,
-                        "%s does not run as the specification says: %s"
+                        "%s differs from the spec: %s"
                                 .formatted(member, String.join("; ", differences)),
                         otherEtcdWritten()
                                 .orElse(
-                                        "change the specification, or start it as it says: quorate"
-                                                + " member restart %s -c %s"
-                                                        .formatted(
-                                                                member, situation.spec().name()))));
+                                        "quorate member restart %s -c %s  # or change the spec to match"
+                                                .formatted(member, context.spec().name()))));
     }
 
-    /// Where no member runs the etcd of the specification, it is that which has changed.
+    /// Returns the remedy for a changed version in the spec, which is assumed if no member runs
+    /// that version.
     private Optional<String> otherEtcdWritten() {
-        var wanted = situation.spec().version().toString();
+        var wanted = context.spec().version().toString();
         var run =
-                situation.view().voters().stream()
+                context.view().voters().stream()
                         .flatMap(seen -> seen.answered().stream())
                         .map(Answered::version)
                         .filter(version -> !version.isEmpty())
                         .toList();
         return run.isEmpty() || run.contains(wanted)
                 ? Optional.empty()
-                : Optional.of(VersionChangeGuard.remedy(situation.spec(), run.getFirst()));
+                : Optional.of(VersionChangeGuard.remedy(context.spec(), run.getFirst()));
     }
 }

@@ -1,6 +1,7 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Text;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.Data;
@@ -25,39 +26,36 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// Brings a learner from the member list to its vote, or takes it back: an abandoned learner blocks
-/// every later addition, since etcd allows one at a time.
-record LearnerPlanner(PlanContext situation) {
-    /// What a new member takes to serve once it has its data, and a small database to be opened.
+/// Starts and promotes a learner, or removes it. etcd allows only one learner at a time, so an
+/// abandoned learner blocks all later additions.
+record LearnerPlanner(PlanContext context) {
+    /// The time a new member needs to open a small database and start serving.
     private static final Duration SOON = Duration.ofSeconds(1);
 
     Optional<Decision> decide() {
-        return situation.view().learners().stream().findFirst().map(this::careFor);
+        return context.view().learners().stream().findFirst().map(this::careFor);
     }
 
     private Decision careFor(MemberView learner) {
-        if (situation.operation().intent() instanceof Remove(var victim)
+        if (context.operation().intent() instanceof Remove(var victim)
                 && victim.equals(learner.member().id())) {
-            return takeBack(learner, "it was asked for");
+            return takeBack(learner, "requested by the operator");
         }
-        var join = situation.history().explaining(learner.member());
-        if (situation.operation().intent() instanceof Repair && (join.isEmpty() || !wanted())) {
+        var join = context.history().explaining(learner.member());
+        if (context.operation().intent() instanceof Repair && (join.isEmpty() || !wanted())) {
             return straySeenUnasked(learner);
         }
         if (join.isEmpty() && !promotedByName(learner)) {
             return stray(learner);
         }
-        var voters = situation.view().voters().size();
-        if (voters > situation.spec().members() && !promotedByName(learner)) {
-            return takeBack(
-                    learner,
-                    "%d voters are wanted, there are %d"
-                            .formatted(situation.spec().members(), voters));
+        var voters = context.view().voters().size();
+        if (voters > context.spec().members() && !promotedByName(learner)) {
+            return takeBack(learner, context.voterCounts());
         }
         return switch (learner.state()) {
             case UNSTARTED -> begin(learner, join);
             case CRASHED -> restart(learner);
-            case LOST, CORRUPT -> takeBack(learner, "its data was lost before it had a vote");
+            case LOST, CORRUPT -> takeBack(learner, "its data was lost before promotion");
             case LEARNING, HEALTHY -> promote(learner);
             case UNRESPONSIVE -> beginAnew(learner).orElseGet(() -> await(learner));
             case UNKNOWN ->
@@ -67,127 +65,129 @@ record LearnerPlanner(PlanContext situation) {
         };
     }
 
-    /// A new member tells its name through the log, and serves once it has read that there. What
-    /// the leader had applied before it sent its database never comes by the log: the member waits
-    /// for it in vain, for 7 s (`publishV3` and `ReqTimeout` in `server/etcdserver`, 3.4 to 3.7).
-    /// Started once more on the data that it has by then, it reads its own name at once.
+    /// Restarts a learner that missed the entry publishing its own name. A new member serves only
+    /// after it has applied that entry. If the leader applied the entry before sending its
+    /// snapshot, the learner never receives it and waits 7s (`publishV3` and `ReqTimeout` in
+    /// `server/etcdserver`, 3.4 to 3.7). After a restart with the transferred data, it serves
+    /// immediately.
     private Optional<Decision> beginAnew(MemberView learner) {
         return learner.host()
-                .filter(at -> waitsInVain(learner, at))
-                .map(at ->
-                        situation
-                                .gate()
+                .filter(host -> waitsInVain(learner, host))
+                .map(host ->
+                        context.gate()
                                 .pass(
-                                        new StopMember(at.host().name(), PlanContext.memberOf(at)),
-                                        "it has its data and waits for an answer that it has"
-                                                + " missed: a second start is quicker"));
+                                        new StopMember(host.name(), PlanContext.memberOf(host)),
+                                        "the learner has its data but missed its own publish entry;"
+                                                + " a restart is faster than etcd's retry"));
     }
 
-    private boolean waitsInVain(MemberView learner, HostView at) {
-        var operation = situation.operation();
-        var soon = operation.lastEffectAt().plus(SOON).plus(situation.transferTime());
+    private boolean waitsInVain(MemberView learner, HostView host) {
+        var operation = context.operation();
+        var soon = operation.lastEffectAt().plus(SOON).plus(context.transferTime());
         return !learner.member().name().isEmpty()
-                && at.identity().filter(who -> who.stage() == DataOwner.Stage.STARTED).isPresent()
-                && learner.logCaughtUp(situation.view().appliedIndexMax())
-                && operation.starts().getOrDefault(at.host().name(), 0) == 1
-                && !situation.now().isBefore(soon);
+                && host.identity()
+                        .filter(record -> record.stage() == DataOwner.Stage.STARTED)
+                        .isPresent()
+                && learner.logCaughtUp(context.view().appliedIndexMax())
+                && operation.starts().getOrDefault(host.name(), 0) == 1
+                && !context.now().isBefore(soon);
     }
 
-    /// Whether a vote is missing, or is about to: that of a lost member whose successor comes
-    /// first.
+    /// Returns whether a voter is missing, or a lost voter is waiting for its replacement to be
+    /// added first.
     private boolean wanted() {
-        var voters = situation.view().voters();
-        return voters.size() < situation.spec().members()
-                || (voters.size() == situation.spec().members()
+        var voters = context.view().voters();
+        return voters.size() < context.spec().members()
+                || (voters.size() == context.spec().members()
                         && voters.stream().anyMatch(voter -> !voter.mayServeAgain()));
     }
 
-    /// One that was never started is what a call leaves that was held up: after a while, in which
-    /// another hand may still be about to start it, it is removed. One that runs is a person's.
+    /// Handles an unexpected learner during automatic repair. A learner that never started may come
+    /// from a delayed request, and is removed after a timeout that gives an operator time to start
+    /// it. A running learner is left to the operator.
     private Decision straySeenUnasked(MemberView learner) {
         if (mayHaveStarted(learner)) {
             return stray(learner);
         }
-        var patience = situation.transferPatience();
-        var ailment = situation.history().vigil().ailments().get(learner.member().id());
+        var patience = context.transferPatience();
+        var ailment = context.history().vigil().ailments().get(learner.member().id());
         var seen = ailment == null ? Duration.ZERO : ailment.lasting();
         if (seen.compareTo(patience) >= 0) {
-            return takeBack(learner, "nobody waits for it, and it was never started");
+            return takeBack(learner, "it is not expected and was never started");
         }
         return new Wait(
-                "learner %s (%s) is a stray: nobody waits for it; it is removed unless it starts"
+                "unexpected learner %s (%s) will be removed unless it starts"
                         .formatted(
                                 learner.member().label(),
                                 String.join(", ", learner.member().peerUrls())),
-                situation.now().plus(patience).minus(seen),
+                context.now().plus(patience).minus(seen),
                 true);
     }
 
-    /// A learner tells its name only once it has all data: until then its place shows that it runs,
-    /// if we know its place.
+    /// Returns whether the learner may be running. A learner publishes its name only after it has
+    /// all data, so until then only its host can show that it has started.
     private static boolean mayHaveStarted(MemberView learner) {
         return !learner.member().name().isEmpty()
                 || learner.host().isEmpty()
                 || learner.answered().isPresent()
                 || learner.host()
-                        .filter(at ->
-                                at.running() || (at.data() != Data.NONE && !left(at, learner)))
+                        .filter(host ->
+                                host.running()
+                                        || (host.data() != Data.NONE && !left(host, learner)))
                         .isPresent();
     }
 
-    /// Whether what is there is another's who had the place before.
-    private static boolean left(HostView at, MemberView learner) {
-        return at.identity()
+    /// Returns whether the host's data belongs to a previous member.
+    private static boolean left(HostView host, MemberView learner) {
+        return host.identity()
                 .flatMap(DataOwner::id)
                 .filter(id -> !id.equals(learner.member().id()))
                 .isPresent();
     }
 
     private boolean promotedByName(MemberView learner) {
-        return situation.operation().intent() instanceof Promote(var id)
+        return context.operation().intent() instanceof Promote(var id)
                 && id.equals(learner.member().id());
     }
 
-    /// etcd's calls carry no fencing token: a membership call held up on its way can arrive after
-    /// another manager has finished. What it leaves is named, and never given a vote.
+    /// Reports a learner that the journal does not explain. etcd's membership calls have no fencing
+    /// token, so a delayed call can arrive after another manager has finished. Such a learner is
+    /// never promoted automatically.
     private Decision stray(MemberView learner) {
         return new Refuse(
                 ErrorCode.STRAY_LEARNER,
-                "learner %s (%s) was not added by this manager"
+                "learner %s (%s) was not added by this Quorate instance"
                         .formatted(
                                 learner.member().label(),
                                 String.join(", ", learner.member().peerUrls())),
-                "remove it: quorate member remove %s -c %s; or give it its vote: quorate member"
-                                .formatted(learner.member().id(), situation.spec().name())
-                        + " promote %s -c %s"
-                                .formatted(learner.member().id(), situation.spec().name()));
+                "quorate member remove %1$s -c %2$s  # to remove it\nquorate member promote %1$s -c %2$s  # to keep it as a voter"
+                        .formatted(learner.member().id(), context.spec().name()));
     }
 
     private Decision begin(MemberView learner, Optional<Join> join) {
-        var at = learner.host();
-        if (at.isEmpty() || join.isEmpty()) {
+        var host = learner.host();
+        if (host.isEmpty() || join.isEmpty()) {
             return await(learner);
         }
-        var host = at.get().host().name();
+        var hostName = host.get().host().name();
         var member = join.get().member();
-        if (at.get().identity().filter(this::permitted).isEmpty()) {
-            return at.get().vacant()
-                    ? situation
-                            .gate()
+        if (host.get().identity().filter(this::permitted).isEmpty()) {
+            return host.get().vacant()
+                    ? context.gate()
                             .pass(
                                     new PrepareHost(
-                                            host,
+                                            hostName,
                                             member,
-                                            situation.history().incarnation(),
+                                            context.history().incarnation(),
                                             Optional.of(learner.member().id())),
-                                    "its place is empty")
-                    : takeBack(learner, "host %s is not empty".formatted(host));
+                                    "the host is empty")
+                    : takeBack(learner, "host %s is not empty".formatted(hostName));
         }
-        return situation
-                .gate()
+        return context.gate()
                 .pass(
-                        new StartMember(host, member, new StartMode.Join(peers(learner, member))),
-                        "a learner does not count for the quorum");
+                        new StartMember(
+                                hostName, member, new StartMode.Join(peers(learner, member))),
+                        "a learner does not count toward quorum");
     }
 
     private boolean permitted(DataOwner identity) {
@@ -195,7 +195,7 @@ record LearnerPlanner(PlanContext situation) {
     }
 
     private List<Peer> peers(MemberView learner, String member) {
-        return situation.view().members().stream()
+        return context.view().members().stream()
                 .map(seen ->
                         new Peer(
                                 seen.member().id().equals(learner.member().id())
@@ -206,17 +206,18 @@ record LearnerPlanner(PlanContext situation) {
     }
 
     private Decision restart(MemberView learner) {
-        var at = learner.host().orElseThrow();
-        if (at.identity().filter(this::permitted).isPresent()) {
-            return takeBack(learner, "host %s has data from before".formatted(at.host().name()));
+        var host = learner.host().orElseThrow();
+        if (host.identity().filter(this::permitted).isPresent()) {
+            return takeBack(
+                    learner, "host %s has data from a previous member".formatted(host.name()));
         }
-        var decision = situation.resume(at, "the learner's process ended");
+        var decision = context.resume(host, "the learner's process exited");
         return decision instanceof Refuse
                 ? takeBack(
                         learner,
-                        "it does not stay up%s"
+                        "it keeps exiting%s"
                                 .formatted(
-                                        at.trouble()
+                                        host.trouble()
                                                 .map(HostView.Trouble::text)
                                                 .map(text -> ": " + text)
                                                 .orElse("")))
@@ -224,71 +225,71 @@ record LearnerPlanner(PlanContext situation) {
     }
 
     private Decision promote(MemberView learner) {
-        if (!learner.caughtUp(situation.view().appliedIndexMax())) {
+        if (!learner.caughtUp(context.view().appliedIndexMax())) {
             return await(learner);
         }
-        return situation
-                .gate()
+        return context.gate()
                 .pass(
                         new PromoteLearner(learner.member().id(), learner.member().label()),
-                        "it has caught up");
+                        "the learner has caught up");
     }
 
     private Decision await(MemberView learner) {
-        var deadline = waitedSince(learner).plus(situation.transferPatience());
-        if (situation.now().isBefore(deadline)) {
+        var deadline = waitedSince(learner).plus(context.transferPatience());
+        if (context.now().isBefore(deadline)) {
             return new Wait(
-                    "learner %s is catching up%s"
+                    "waiting for learner %s to catch up%s"
                             .formatted(learner.member().label(), progress(learner)),
                     deadline);
         }
         return takeBack(
-                learner,
-                "it did not catch up within %d s"
-                        .formatted(situation.transferPatience().toSeconds()));
+                learner, "it did not catch up within " + Text.duration(context.transferPatience()));
     }
 
-    /// Outside an operation nobody has done anything for it: it counts how long it has been seen
-    /// so.
+    /// Returns the start of the wait: the last step of the operation or, without one, the start of
+    /// the learner's condition.
     private Instant waitedSince(MemberView learner) {
-        var operation = situation.operation();
+        var operation = context.operation();
         if (!operation.id().isEmpty()) {
             return operation.lastEffectAt();
         }
-        var ailment = situation.history().vigil().ailments().get(learner.member().id());
-        return ailment == null ? situation.now() : situation.now().minus(ailment.lasting());
+        var ailment = context.history().vigil().ailments().get(learner.member().id());
+        return ailment == null ? context.now() : context.now().minus(ailment.lasting());
     }
 
-    /// What is said while somebody only watches must not change with every look.
+    /// Describes the lag. It is omitted outside an operation, where a changing message would be
+    /// logged on every poll.
     private String progress(MemberView learner) {
         return learner.answered()
-                .filter(_ -> !situation.operation().id().isEmpty())
-                .map(said ->
-                        ": %d entries behind"
+                .filter(_ -> !context.operation().id().isEmpty())
+                .map(status ->
+                        ": %s behind"
                                 .formatted(
-                                        Math.max(
-                                                0,
-                                                situation.view().appliedIndexMax()
-                                                        - said.appliedIndex())))
+                                        Text.count(
+                                                Math.max(
+                                                        0,
+                                                        context.view().appliedIndexMax()
+                                                                - status.appliedIndex()),
+                                                "entry",
+                                                "entries")))
                 .orElse("");
     }
 
-    /// What a person wants to have a vote is theirs to take away.
+    /// Removes the learner, unless an operator asked to promote it. That operator decides whether
+    /// to remove it.
     private Decision takeBack(MemberView learner, String reason) {
         if (promotedByName(learner)) {
             var id = learner.member().id();
-            var name = situation.spec().name();
+            var name = context.spec().name();
             return new Refuse(
                     ErrorCode.LEARNER_NOT_READY,
-                    "learner %s cannot have its vote: %s"
-                            .formatted(learner.member().label(), reason),
-                    "see what it does: quorate cluster status -c %2$s; or remove it: quorate member remove %1$s -c %2$s"
+                    "cannot promote learner %s: %s".formatted(learner.member().label(), reason),
+                    "quorate cluster status -c %2$s\nquorate member remove %1$s -c %2$s  # to remove the learner"
                             .formatted(id, name));
         }
-        return situation
-                .gate()
+        return context.gate()
                 .pass(
                         new RemoveMember(learner.member().id(), learner.member().label()),
-                        "the learner is taken back: " + reason);
+                        "the learner will not be promoted: " + reason);
     }
 }

@@ -17,24 +17,23 @@ import dev.quorate.manager.spec.value.MemberId;
 import java.util.Comparator;
 import java.util.Optional;
 
-/// Replaces, removes and adds voters until their number is the wanted one and none is lost.
+/// Replaces, removes and adds voters until their number matches the spec and none is lost.
 ///
-/// The order follows from etcd's rules, which are proven in `IsReadyToAddVotingMember` and its
-/// neighbours (`server/etcdserver/api/membership/cluster.go`):
+/// The order follows from `IsReadyToAddVotingMember` and the related checks in
+/// `server/etcdserver/api/membership/cluster.go`:
 ///
-/// - A dead voter among three must go *before* another is added: etcd refuses any addition, because
-///   two are no quorum of four.
-/// - With four or more, one dead and an etcd that admits it (3.5.30, 3.6.11, 3.7), the new member
-///   comes first, so that the tolerance never drops.
-/// - A member that still serves is replaced the other way round as well: its successor has its vote
-///   before it goes.
-record MembershipPlanner(PlanContext situation) {
+/// - With three voters, a dead voter must be removed *before* another is added. etcd refuses the
+///   addition because two are not a quorum of four.
+/// - With four or more voters, one dead, and an etcd that allows it (3.5.30, 3.6.11, 3.7), the new
+///   member is added first, so that fault tolerance never drops.
+/// - A healthy member is removed only after its replacement has been promoted.
+record MembershipPlanner(PlanContext context) {
     private static final int JOINS_MAX = 3;
 
     Optional<Decision> decide() {
-        return switch (situation.operation().intent()) {
+        return switch (context.operation().intent()) {
             case Replace replace -> replace(replace.victim(), replace.onto());
-            // Nobody goes whom nobody named, however many there are.
+            // Remove only the named member, even if there are still too many voters.
             case Remove remove -> remove(remove.victim()).or(() -> grow(Optional.empty()));
             case Intent.Reconcile converge -> replaceLost().or(() -> resize(converge.onto()));
             case Intent.Repair _,
@@ -50,9 +49,10 @@ record MembershipPlanner(PlanContext situation) {
         };
     }
 
-    /// Not where the record is gone with the data: the disk with both may not be mounted.
+    /// Replaces the first voter whose data is missing or corrupt. Skips a voter whose identity
+    /// record is missing too, because its disk may not be mounted.
     private Optional<Decision> replaceLost() {
-        return situation.view().voters().stream()
+        return context.view().voters().stream()
                 .filter(seen -> seen.state() == State.LOST || seen.state() == State.CORRUPT)
                 .filter(seen -> !DegradedConditions.recordMissing(seen))
                 .findFirst()
@@ -61,224 +61,216 @@ record MembershipPlanner(PlanContext situation) {
                                 lost,
                                 Optional.empty(),
                                 lost.state() == State.LOST
-                                        ? "its data is gone, so its id must not run again"
-                                        : "its data is damaged"));
+                                        ? "the member's data is missing, so its ID must not be"
+                                                + " reused"
+                                        : "the member's data is corrupt"));
     }
 
     private Optional<Decision> replace(MemberId victim, Optional<String> onto) {
-        var seen = situation.view().member(victim);
+        var seen = context.view().member(victim);
         if (seen.isEmpty()) {
             return replaceLost().or(() -> grow(onto));
         }
-        return Optional.of(replacing(seen.get(), onto, "it is being replaced"));
+        return Optional.of(replacing(seen.get(), onto, "the member is being replaced"));
     }
 
     Decision replacing(MemberView victim, Optional<String> onto, String reason) {
-        var spare = onto.flatMap(situation.view()::host).or(situation::vacantHost);
-        if (situation.view().voters().size() > situation.spec().members()) {
-            return takeOut(victim, reason + "; its successor has its vote");
+        var spare = onto.flatMap(context.view()::host).or(context::vacantHost);
+        if (context.view().voters().size() > context.spec().members()) {
+            return takeOut(victim, reason + "; its replacement is already a voter");
         }
-        if (spare.filter(situation::free).isPresent() && canAddFirst(victim)) {
-            // A new member copies whoever leads, whose data may be why it is being replaced.
-            return situation
-                    .yieldLeadership(victim, reason)
+        if (spare.filter(context::free).isPresent() && canAddFirst(victim)) {
+            // A new member copies the leader's data, which may be the reason for this replacement.
+            return context.yieldLeadership(victim, reason)
                     .orElseGet(() ->
                             add(
                                     spare.get(),
-                                    "the new member comes first: the tolerance does not drop"));
+                                    "adding the replacement first preserves fault tolerance"));
         }
         return spare.or(victim::host).filter(HostView::reusable).isPresent()
                 ? takeOut(victim, reason)
                 : noPlaceAfter(victim);
     }
 
-    /// Whoever goes before there is a place for the next leaves one voter less.
+    /// Refuses a removal that would leave the cluster one voter short.
     private Refuse noPlaceAfter(MemberView victim) {
         return new Refuse(
                 ErrorCode.NO_FREE_HOST,
-                "%s is not taken out: there is no place for its successor"
+                "cannot replace %s: no host is available for the new member"
                         .formatted(victim.member().label()),
-                ("have that in a new place of this machine: quorate member remove %1$s -c %2$s;"
-                                + " then: quorate member add -c %2$s")
-                        .formatted(victim.member().label(), situation.spec().name()));
+                "quorate member remove %1$s -c %2$s\nquorate member add -c %2$s  # uses a new directory on this machine"
+                        .formatted(victim.member().label(), context.spec().name()));
     }
 
     private boolean canAddFirst(MemberView victim) {
-        var dead = situation.view().voters().stream().filter(seen -> !seen.healthy()).count();
+        var dead = context.view().voters().stream().filter(seen -> !seen.healthy()).count();
         if (dead == 0) {
             return true;
         }
         return dead == 1
                 && !victim.healthy()
-                && situation.view().voters().size() >= 4
+                && context.view().voters().size() >= 4
                 && !removalHelps()
-                && situation.spec().version().addsLearnerWithAVoterDown();
+                && context.spec().version().addsLearnerWithAVoterDown();
     }
 
-    /// Without a dead one among an even number of voters, one more of the others may fail.
+    /// Returns whether removing a dead voter increases fault tolerance, as it does with an even
+    /// number of voters.
     private boolean removalHelps() {
-        var now = situation.view().quorum();
+        var now = context.view().quorum();
         return new Quorum(now.voters() - 1, now.healthy()).tolerate() > now.tolerate();
     }
 
     private Optional<Decision> remove(MemberId victim) {
-        return situation.view().member(victim).map(seen -> takeOut(seen, "it was asked for"));
+        return context.view()
+                .member(victim)
+                .map(seen -> takeOut(seen, "requested by the operator"));
     }
 
     private Optional<Decision> resize(Optional<String> onto) {
-        var voters = situation.view().voters();
-        var wanted = situation.spec().members();
+        var voters = context.view().voters();
+        var wanted = context.spec().members();
         if (voters.size() > wanted) {
             return voters.stream()
                     .min(leastMissed())
-                    .map(victim ->
-                            takeOut(
-                                    victim,
-                                    "%d voters are wanted, there are %d"
-                                            .formatted(wanted, voters.size())));
+                    .map(victim -> takeOut(victim, context.voterCounts()));
         }
         return grow(onto);
     }
 
-    /// Outside the specification first, then the least healthy, then no leader, then the newest
-    /// host.
+    /// Orders voters for removal: members without a host in the spec first, then the least healthy,
+    /// then followers, then the last host in the spec.
     private Comparator<MemberView> leastMissed() {
-        var order = situation.view().hosts();
+        var order = context.view().hosts();
         return Comparator.comparing((MemberView seen) -> seen.host().isPresent())
                 .thenComparing(seen -> seen.state(), Comparator.reverseOrder())
-                .thenComparing(situation::leads)
+                .thenComparing(context::leads)
                 .thenComparing(
                         seen -> seen.host().map(order::indexOf).orElse(-1),
                         Comparator.reverseOrder());
     }
 
     Optional<Decision> grow(Optional<String> onto) {
-        var voters = situation.view().voters();
-        var wanted = situation.spec().members();
+        var voters = context.view().voters();
+        var wanted = context.spec().members();
         if (voters.size() >= wanted) {
             return Optional.empty();
         }
-        var unhealthy = situation.unhealthyVoters();
+        var unhealthy = context.unhealthyVoters();
         if (!unhealthy.isEmpty() && !admitsAddition()) {
             return Optional.of(
-                    situation.waitFor(
-                            "waiting for %s before a member can be added"
+                    context.waitFor(
+                            "waiting for %s to become healthy before adding a member"
                                     .formatted(String.join(", ", unhealthy)),
                             PlanContext.PATIENCE,
                             new Refuse(
                                     ErrorCode.VOTERS_DOWN,
-                                    "etcd adds no member while %s is down"
+                                    "cannot add a member while voters are unhealthy: %s"
                                             .formatted(String.join(", ", unhealthy)),
                                     remedyForVotersDown())));
         }
         return Optional.of(
-                onto.flatMap(situation.view()::host)
-                        .filter(situation::free)
-                        .or(situation::vacantHost)
-                        .map(at ->
-                                add(
-                                        at,
-                                        "%d voters are wanted, there are %d"
-                                                .formatted(wanted, voters.size())))
+                onto.flatMap(context.view()::host)
+                        .filter(context::free)
+                        .or(context::vacantHost)
+                        .map(host -> add(host, context.voterCounts()))
                         .orElseGet(this::noVacantHost));
     }
 
     private String remedyForVotersDown() {
-        var name = situation.spec().name();
-        return situation.view().voters().stream()
+        var name = context.spec().name();
+        return context.view().voters().stream()
                 .filter(seen -> seen.state() == State.UNSTARTED && seen.member().name().isEmpty())
                 .findFirst()
                 .map(seen ->
-                        "replace it, since it has never run: quorate member replace %s -c %s"
+                        "quorate member replace %s -c %s  # it has never been started"
                                 .formatted(seen.member().label(), name))
-                .orElse("start or replace it first: quorate cluster status -c %s".formatted(name));
+                .orElse(
+                        "quorate cluster status -c %s  # then start or replace the unhealthy voters"
+                                .formatted(name));
     }
 
     private boolean admitsAddition() {
-        var quorum = situation.view().quorum();
+        var quorum = context.view().quorum();
         return quorum.voters() >= 4
                 && quorum.healthy() >= (quorum.voters() + 1) / 2 + 1
-                && situation.spec().version().addsLearnerWithAVoterDown();
+                && context.spec().version().addsLearnerWithAVoterDown();
     }
 
-    /// A host on which learners have failed before in this operation is not tried without end.
-    private Decision add(HostView at, String reason) {
-        if (situation.operation().joins().getOrDefault(at.host().name(), 0) >= JOINS_MAX) {
+    /// Adds a learner, unless too many have already failed on this host during the operation.
+    private Decision add(HostView host, String reason) {
+        if (context.operation().joins().getOrDefault(host.name(), 0) >= JOINS_MAX) {
             return new Refuse(
                     ErrorCode.JOIN_FAILED,
-                    "%d members were added for host %s and none stayed"
-                            .formatted(JOINS_MAX, at.host().name()),
-                    "read the log: quorate member logs %s -c %s"
-                            .formatted(at.host().name(), situation.spec().name()));
+                    "%d new members in a row failed to join on host %s"
+                            .formatted(JOINS_MAX, host.name()),
+                    "quorate member logs %s -c %s".formatted(host.name(), context.spec().name()));
         }
-        return situation
-                .gate()
+        return context.gate()
                 .pass(
-                        new AddLearner(at.host().name(), situation.nextName(), at.host().peerUrl()),
+                        new AddLearner(host.name(), context.nextName(), host.host().peerUrl()),
                         reason);
     }
 
     private Decision noVacantHost() {
         var occupied =
-                situation.view().hosts().stream()
-                        .filter(at -> situation.memberAt(at).isEmpty())
-                        .map(at -> at.host().name())
+                context.view().hosts().stream()
+                        .filter(host -> context.memberAt(host).isEmpty())
+                        .map(host -> host.name())
                         .toList();
         return new Refuse(
                 ErrorCode.NO_FREE_HOST,
                 occupied.isEmpty()
-                        ? "every host of the specification carries a member already"
-                        : "no host is empty: %s".formatted(String.join(", ", occupied)),
+                        ? "cannot add a member: every host in the spec already has one"
+                        : "cannot add a member: the spare hosts are not empty (%s)"
+                                .formatted(String.join(", ", occupied)),
                 (occupied.isEmpty()
-                                ? "add one to the specification: quorate cluster apply -f FILE -c "
-                                : "have one in a new place of this machine: quorate member add -c ")
-                        + situation.spec().name());
+                                ? "quorate cluster apply -f FILE -c %s  # after adding a host to"
+                                        + " FILE"
+                                : "quorate member add -c %s  # uses a new directory on this"
+                                        + " machine")
+                        .formatted(context.spec().name()));
     }
 
-    /// Takes a voter out, after it has handed the leadership on.
+    /// Removes a voter, transferring leadership first if necessary.
     private Decision takeOut(MemberView victim, String reason) {
         var ahead = aheadOfQuorum(victim.member().id(), victim.member().label());
         if (ahead.isPresent()) {
             return ahead.get();
         }
-        return situation
-                .yieldLeadership(victim, reason)
+        return context.yieldLeadership(victim, reason)
                 .orElseGet(() ->
-                        situation
-                                .gate()
+                        context.gate()
                                 .pass(
                                         new RemoveMember(
                                                 victim.member().id(), victim.member().label()),
                                         reason));
     }
 
-    /// What is said while somebody only watches must not change with every write.
+    /// Describes the remaining members' progress. The index is omitted outside an operation, where
+    /// a changing message would be logged after every write.
     private String left(long index) {
         if (index == 0) {
-            return "no member that is left says how far it is";
+            return "no remaining member reports its index";
         }
-        return situation.operation().id().isEmpty()
-                ? "no member that is left is as far"
-                : "the members that are left are at %d".formatted(index);
+        return context.operation().id().isEmpty()
+                ? "the remaining members are behind"
+                : "the remaining members are at index %d".formatted(index);
     }
 
-    /// A member that was once seen further than all who are left may hold the only copy of what was
-    /// acknowledged: raft rules that out unless another member has lost its memory.
+    /// Refuses to remove a member that was observed ahead of all remaining members. It may have the
+    /// only copy of acknowledged writes; Raft rules that out only if no other member has lost data.
     Optional<Refuse> aheadOfQuorum(MemberId id, String member) {
-        var known = situation.history().appliedIndexes().getOrDefault(id, 0L);
-        if (known <= situation.view().appliedIndexMax()) {
+        var known = context.history().appliedIndexes().getOrDefault(id, 0L);
+        if (known <= context.view().appliedIndexMax()) {
             return Optional.empty();
         }
         return Optional.of(
                 new Refuse(
                         ErrorCode.MEMBER_AHEAD,
-                        "%s was seen at index %d, and %s: it may"
-                                        .formatted(
-                                                member,
-                                                known,
-                                                left(situation.view().appliedIndexMax()))
-                                + " hold the only copy of acknowledged writes",
-                        "keep its disk; compare the data first: quorate cluster status -c %s"
-                                .formatted(situation.spec().name())));
+                        "%s may have the only copy of acknowledged writes: it had applied index %d, and %s"
+                                .formatted(member, known, left(context.view().appliedIndexMax())),
+                        "keep the member's disk until you have compared the data\nquorate cluster status -c %s"
+                                .formatted(context.spec().name())));
     }
 }

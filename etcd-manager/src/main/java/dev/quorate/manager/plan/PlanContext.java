@@ -1,6 +1,7 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Text;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.DataOwner.Stage;
@@ -22,119 +23,122 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// The arguments of one decision, and the questions that every rule asks of them.
+/// The inputs of one decision, with the queries and messages that the planners share.
 record PlanContext(
         ClusterSpec spec,
         ClusterView view,
         ClusterHistory history,
         OpenOperation operation,
         Instant now) {
-    /// A member that exits so often within one operation is not started again: it would exit again.
+    /// The number of starts within one operation after which a member counts as crash-looping.
     private static final int STARTS_MAX = 3;
 
-    /// How long a started member, or an election, may take. An election takes seconds; reading a
-    /// large log at start takes most of it.
+    /// The timeout for a member to start or an election to finish. An election takes seconds; most
+    /// of the time is for reading a large log at startup.
     static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    /// What a learner's transfer may be as slow as, in bytes a second.
+    /// The slowest expected transfer rate to a learner, in bytes per second.
     private static final long TRANSFER_FLOOR = 5_000_000;
 
     QuorumGuard gate() {
         return new QuorumGuard(spec.name(), view);
     }
 
-    /// Waiting, until too long has passed since the last step.
+    /// Waits until the timeout has elapsed since the last step, then refuses.
     Decision waitFor(String what, Duration patience, Refuse otherwise) {
         var deadline = operation.lastEffectAt().plus(patience);
         return now.isBefore(deadline) ? new Wait(what, deadline) : otherwise.afterWaiting();
     }
 
-    /// How long a learner may take to catch up: its data has to cross the network.
+    /// Returns how long a learner may take to catch up, including the data transfer.
     Duration transferPatience() {
         return PATIENCE.plus(transferTime());
     }
 
-    /// What the database takes to get to a new member, at the least.
+    /// Returns the time to transfer the database at the slowest expected rate.
     Duration transferTime() {
         var bytes =
                 view.hosts().stream()
                         .flatMap(seen -> seen.answered().stream())
-                        .mapToLong(said -> said.dbSize())
+                        .mapToLong(status -> status.dbSize())
                         .max()
                         .orElse(0);
         return Duration.ofSeconds(bytes / TRANSFER_FLOOR);
     }
 
-    /// A member of ours whose data is intact and whose process is not running.
-    boolean startable(HostView at) {
-        return at.reachable()
-                && !at.running()
-                && at.data() == Data.PRESENT
-                && at.identity().filter(who -> !who.ofOthers()).isPresent()
-                && !at.trouble().map(HostView.Trouble::corrupt).orElse(false)
-                && belongs(at)
-                && !livesElsewhere(at);
+    /// Returns whether the host has a stopped member of this cluster with intact data.
+    boolean startable(HostView host) {
+        return host.reachable()
+                && !host.running()
+                && host.data() == Data.PRESENT
+                && host.identity().filter(record -> !record.ofOthers()).isPresent()
+                && !host.trouble().map(HostView.Trouble::corrupt).orElse(false)
+                && belongs(host)
+                && !livesElsewhere(host);
     }
 
-    /// Whether the member that is not running here lives elsewhere: somebody has copied the
-    /// directory with its record, or moved the member, and two processes of one member may vote
+    /// Returns whether this host's stopped member also exists on another host, because its
+    /// directory was copied or the member was moved. Two processes with one member ID could vote
     /// twice.
-    boolean livesElsewhere(HostView at) {
-        var id = at.identity().flatMap(DataOwner::id);
+    boolean livesElsewhere(HostView host) {
+        var id = host.identity().flatMap(DataOwner::id);
         return id.isPresent()
                 && (view.hosts().stream().anyMatch(other -> runsAs(id.get(), other))
-                        || view.member(id.get()).filter(seen -> hasLeft(seen, at)).isPresent());
+                        || view.member(id.get()).filter(seen -> hasLeft(seen, host)).isPresent());
     }
 
-    /// One that was started a moment ago answers nobody yet.
-    private static boolean runsAs(MemberId id, HostView at) {
-        return at.answered().filter(said -> said.member().equals(id)).isPresent()
-                || (at.running()
-                        && at.identity().flatMap(DataOwner::id).filter(id::equals).isPresent());
+    /// Checks the identity record too, because a process that has just started does not respond
+    /// yet.
+    private static boolean runsAs(MemberId id, HostView host) {
+        return host.answered().filter(status -> status.member().equals(id)).isPresent()
+                || (host.running()
+                        && host.identity().flatMap(DataOwner::id).filter(id::equals).isPresent());
     }
 
-    /// What cannot be read in its new place may be its data.
-    private static boolean hasLeft(MemberView member, HostView at) {
+    /// Returns whether the member has moved to another host. Unreadable contents on that host may
+    /// be its data.
+    private static boolean hasLeft(MemberView member, HostView host) {
         if (member.host().isEmpty()) {
-            return at.identity().filter(who -> who.stage() == Stage.JOINED).isPresent()
-                    && hasServedElsewhere(member, at);
+            return host.identity().filter(record -> record.stage() == Stage.JOINED).isPresent()
+                    && hasServedElsewhere(member, host);
         }
         var home = member.host().get();
-        return !home.host().equals(at.host())
+        return !home.host().equals(host.host())
                 && home.identity()
                         .flatMap(DataOwner::id)
                         .map(member.member().id()::equals)
                         .orElse(!home.bare());
     }
 
-    /// A member tells its client URLs at each start. Its peer URL alone says nothing: somebody may
-    /// have written that otherwise, and have it started again in its place.
-    private static boolean hasServedElsewhere(MemberView member, HostView at) {
+    /// Compares the client URLs, which a member publishes at every start. A different peer URL is
+    /// not enough, because an operator may have changed it without moving the member.
+    private static boolean hasServedElsewhere(MemberView member, HostView host) {
         var told = member.member().clientUrls();
-        return !told.isEmpty() && !told.contains(at.host().clientUrl());
+        return !told.isEmpty() && !told.contains(host.host().clientUrl());
     }
 
-    /// Whom to start next: one that ends each time keeps nobody else from being started. Neither
-    /// does one where nothing can be written: it comes last, and those that serve by then tell
-    /// whether it has been replaced.
+    /// Selects the next member to start: the one with the fewest attempts, so that a crash loop
+    /// does not block the others. A member on a read-only disk comes last, when the running members
+    /// can confirm that it has not been replaced.
     ///
-    /// @param awaited whether those that run may serve in a moment
+    /// @param awaited whether the running members may become healthy soon
     Optional<HostView> leastStarted(Stream<HostView> hosts, boolean awaited) {
         return hosts.filter(this::startable)
-                .filter(at -> at.clearable() || !awaited)
+                .filter(host -> host.clearable() || !awaited)
                 .min(
-                        Comparator.comparing((HostView at) -> !at.clearable())
-                                .thenComparing(at ->
-                                        operation.starts().getOrDefault(at.host().name(), 0)));
+                        Comparator.comparing((HostView host) -> !host.clearable())
+                                .thenComparing(
+                                        host -> operation.starts().getOrDefault(host.name(), 0)));
     }
 
-    /// Whether the record of a host names a member that the cluster still has. Without a confirmed
-    /// list nothing speaks against it.
-    boolean belongs(HostView at) {
-        var identity = at.identity();
+    /// Returns whether the host's identity record names a current member. Without a confirmed
+    /// member list, it is assumed to.
+    boolean belongs(HostView host) {
+        var identity = host.identity();
         var list = view.membership().filter(seen -> seen.confirmed());
         if (identity.isEmpty() || list.isEmpty()) {
             return identity.isPresent();
@@ -147,93 +151,93 @@ record PlanContext(
                                 .orElse(
                                         member.name().equals(identity.get().member())
                                                 || member.peerUrls()
-                                                        .contains(at.host().peerUrl())));
+                                                        .contains(host.host().peerUrl())));
     }
 
-    /// The start of a member on its own data, or the refusal to start it over and over.
-    Decision resume(HostView at, String reason) {
-        var step = new StartMember(at.host().name(), memberOf(at), new StartMode.Resume());
-        return crashLoop(at)
+    /// Starts a member from its existing data, unless it is crash-looping.
+    Decision resume(HostView host, String reason) {
+        var step = new StartMember(host.name(), memberOf(host), new StartMode.Resume());
+        return crashLoop(host)
                 .<Decision>map(refuse -> refuse)
                 .orElseGet(() -> gate().pass(step, reason));
     }
 
-    /// Whether the member on this host has been started and has ended too often.
-    Optional<Refuse> crashLoop(HostView at) {
-        var starts = operation.starts().getOrDefault(at.host().name(), 0);
+    /// Returns a refusal if the host's member has exited too often during this operation.
+    Optional<Refuse> crashLoop(HostView host) {
+        var starts = operation.starts().getOrDefault(host.name(), 0);
         if (starts < STARTS_MAX) {
             return Optional.empty();
         }
-        var member = memberOf(at);
+        var member = memberOf(host);
         return Optional.of(
                 new Refuse(
                         ErrorCode.CRASH_LOOP,
-                        "%s on %s was started %d times and ended each time%s"
+                        "%s on %s exited after each of %d starts%s"
                                 .formatted(
                                         member,
-                                        at.host().name(),
+                                        host.name(),
                                         starts,
-                                        at.trouble().map(why -> ": " + why.text()).orElse("")),
-                        "read its log: quorate member logs %s -c %s"
-                                .formatted(member, spec.name())));
+                                        host.trouble().map(why -> ": " + why.text()).orElse("")),
+                        "quorate member logs %s -c %s".formatted(member, spec.name())));
     }
 
-    /// @param doubt what is not known for that
-    Refuse unseen(HostView at, String doubt) {
+    /// Refuses to act on a host that cannot be inspected.
+    ///
+    /// @param doubt the consequence, with `%s` for the host name
+    Refuse unseen(HostView host, String doubt) {
         return new Refuse(
                 ErrorCode.HOST_UNREACHABLE,
-                "host %s cannot be inspected, so %s: %s"
-                        .formatted(at.host().name(), doubt, at.whyUnseen()),
-                letItBeRead(at) + ", and run the same command again");
+                doubt.formatted(host.name()) + ": " + host.whyUnseen(),
+                letItBeRead(host) + "\nrun the same command again");
     }
 
-    /// How a person has a member back whose address was changed though it has not moved.
-    String ifItBelongsOn(HostView at) {
-        return "if it belongs on host %s: quorate etcdctl -c %s -- member update %s --peer-urls=%s"
+    /// Returns the remedy for a member whose peer URL was changed although it has not moved.
+    String ifItBelongsOn(HostView host) {
+        return "quorate etcdctl -c %2$s -- member update %3$s --peer-urls=%4$s  # if the member belongs on host %1$s"
                 .formatted(
-                        at.host().name(),
+                        host.name(),
                         spec.name(),
-                        at.identity().flatMap(DataOwner::id).map(MemberId::toString).orElse("ID"),
-                        at.host().peerUrl());
+                        host.identity().flatMap(DataOwner::id).map(MemberId::toString).orElse("ID"),
+                        host.host().peerUrl());
     }
 
-    /// How a person makes a host known again that could not be inspected.
-    String letItBeRead(HostView at) {
-        return ("see to it that this user can read and write %s and the files beside it; then:"
-                        + " quorate cluster status -c %s")
-                .formatted(at.host().dataDir(), spec.name());
+    /// Returns the remedy for a host that cannot be inspected.
+    String letItBeRead(HostView host) {
+        return "make sure that this user can read and write %s and the files next to it\nquorate cluster status -c %s"
+                .formatted(host.host().dataDir(), spec.name());
     }
 
-    static String memberOf(HostView at) {
-        return at.identity().map(DataOwner::member).orElse(at.host().name());
+    static String memberOf(HostView host) {
+        return host.identity().map(DataOwner::member).orElse(host.name());
     }
 
-    /// A host for one more member: free, in the zone with the fewest voters, then in the order of
-    /// the specification.
+    /// Selects a free host for a new member, preferring the zone with the fewest voters and then
+    /// the order in the spec.
     Optional<HostView> vacantHost() {
         return view.hosts().stream()
                 .filter(this::free)
-                .min(Comparator.comparingLong(at -> votersIn(at.host().zone())));
+                .min(Comparator.comparingLong(host -> votersIn(host.host().zone())));
     }
 
-    /// Whether a new member may be placed there: etcd refuses the peer URL of one that it has, also
-    /// when nothing is left of that.
-    boolean free(HostView at) {
-        return at.vacant() && memberAt(at).isEmpty();
+    /// Returns whether a new member can use the host. etcd rejects the peer URL of an existing
+    /// member, even if that member's host is empty.
+    boolean free(HostView host) {
+        return host.vacant() && memberAt(host).isEmpty();
     }
 
-    /// What a member that is gone has left on a disk that is dead or read-only. It cannot be set
-    /// aside until that is mended, and keeps nobody from anything elsewhere.
-    boolean abandoned(HostView at) {
-        return !at.clearable()
-                && !at.running()
+    /// Returns whether the host has the remains of a removed member on a failed or read-only disk.
+    /// They cannot be quarantined until the disk is repaired, and they do not block work on other
+    /// hosts.
+    boolean abandoned(HostView host) {
+        return !host.clearable()
+                && !host.running()
                 && view.membership().isPresent()
-                && memberAt(at).isEmpty();
+                && memberAt(host).isEmpty();
     }
 
-    Optional<MemberView> memberAt(HostView at) {
+    Optional<MemberView> memberAt(HostView host) {
         return view.members().stream()
-                .filter(seen -> seen.member().peerUrls().contains(at.host().peerUrl()))
+                .filter(seen -> seen.member().peerUrls().contains(host.host().peerUrl()))
                 .findFirst();
     }
 
@@ -243,18 +247,18 @@ record PlanContext(
         }
         return view.voters().stream()
                 .flatMap(seen -> seen.host().stream())
-                .filter(at -> at.host().zone().equals(zone))
+                .filter(host -> host.host().zone().equals(zone))
                 .count();
     }
 
-    /// A name that no member of this cluster has ever had.
+    /// Returns a member name that this cluster has never used.
     String nextName() {
         var prefix = spec.name() + "-";
         var seen =
                 Stream.concat(
                         view.members().stream().map(member -> member.member().name()),
                         view.hosts().stream()
-                                .flatMap(at -> at.identity().stream())
+                                .flatMap(host -> host.identity().stream())
                                 .map(DataOwner::member));
         var highest =
                 seen.filter(name -> name.startsWith(prefix))
@@ -266,14 +270,14 @@ record PlanContext(
         return prefix + (Math.max(highest, history.namesUsed()) + 1);
     }
 
-    /// A healthy voter to lead instead of `leader`, the one that is furthest.
+    /// Selects the healthy voter with the highest applied index, other than `leader`.
     Optional<MemberView> successorOf(MemberView leader) {
         return view.voters().stream()
                 .filter(MemberView::healthy)
                 .filter(seen -> !seen.member().id().equals(leader.member().id()))
                 .max(
                         Comparator.comparingLong(seen ->
-                                seen.answered().map(said -> said.appliedIndex()).orElse(0L)));
+                                seen.answered().map(status -> status.appliedIndex()).orElse(0L)));
     }
 
     boolean leads(MemberView seen) {
@@ -282,9 +286,10 @@ record PlanContext(
                 .orElse(false);
     }
 
-    /// Moves the leadership away from a member that is about to go, if it leads and another can.
+    /// Transfers leadership away from a member that is about to be stopped or removed, if another
+    /// voter can take over.
     ///
-    /// @param reason why it goes
+    /// @param reason the reason for stopping or removing the member
     Optional<Decision> yieldLeadership(MemberView leaving, String reason) {
         if (!leads(leaving)) {
             return Optional.empty();
@@ -296,15 +301,36 @@ record PlanContext(
                                                 leaving.member().id(),
                                                 next.member().id(),
                                                 next.member().label()),
-                                        "%s; %s leads, and an orderly hand-over costs no election"
+                                        "%s; transferring leadership from %s first avoids an election"
                                                 .formatted(reason, leaving.member().label())));
     }
 
-    /// The unhealthy voters by name, for messages.
+    /// Lists the unhealthy voters with their states, for messages.
     List<String> unhealthyVoters() {
         return view.voters().stream()
                 .filter(seen -> !seen.healthy())
-                .map(seen -> seen.member().label() + " (" + seen.state() + ")")
+                .map(seen ->
+                        seen.member().label()
+                                + " ("
+                                + seen.state().name().toLowerCase(Locale.ROOT)
+                                + ")")
                 .toList();
+    }
+
+    /// Compares the actual and desired numbers of voters, for messages.
+    String voterCounts() {
+        return "the cluster has %s, desired %d"
+                .formatted(Text.count(view.voters().size(), "voter"), spec.members());
+    }
+
+    /// Returns the result for a cluster whose voters are all healthy.
+    Decision allHealthy() {
+        return new Decision.Converged("%1$d/%1$d members healthy".formatted(view.voters().size()));
+    }
+
+    /// Returns the command that plans a restore of the latest backup into a new cluster.
+    String restoreCommand() {
+        return "quorate restore plan -c %s --latest --as NAME --local %d"
+                .formatted(spec.name(), spec.membersAnew());
     }
 }

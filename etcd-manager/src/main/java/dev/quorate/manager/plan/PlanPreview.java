@@ -24,13 +24,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// A whole plan, for people: every step that the planner would take if each did what it is meant to
-/// do. What is carried out is decided step by step on what is then observed.
+/// A preview of the steps that the planner would take if every step succeeded. The real operation
+/// decides each step from a new observation.
 ///
-/// @param steps with reason and quorum arithmetic, in order
-/// @param end [Converged], or the [Refuse] that stops it
+/// @param steps the steps in order, each with its reason and quorum
+/// @param end [Converged], or the [Refuse] that stops the plan
 public record PlanPreview(List<Proceed> steps, Decision end) {
-    /// More steps than the longest real plan (1 to 7 members: about 30).
+    /// Well above the longest real plan: scaling from 1 to 7 members takes about 30 steps.
     private static final int STEPS_MAX = 200;
 
     public PlanPreview {
@@ -65,11 +65,10 @@ public record PlanPreview(List<Proceed> steps, Decision end) {
                 }
             }
         }
-        throw new IllegalStateException("a plan of more than " + STEPS_MAX + " steps: " + steps);
+        throw new IllegalStateException("plan exceeds " + STEPS_MAX + " steps: " + steps);
     }
 
-    /// The plan of a cluster that nobody has begun to make. Its hosts have to be empty, so they are
-    /// taken to be.
+    /// Previews the creation of a cluster, assuming that its hosts are empty.
     public static PlanPreview ofNew(ClusterSpec spec, List<Placement> placements, Instant now) {
         var create = new Intent.Create(spec.name(), placements);
         var hosts = spec.hosts().stream().map(HostView::empty).toList();
@@ -81,10 +80,10 @@ public record PlanPreview(List<Proceed> steps, Decision end) {
                 now);
     }
 
-    /// A step in a few words. An id that etcd has yet to choose is not made up.
+    /// Summarizes a step without showing the placeholder for an ID that etcd has not assigned yet.
     public static String summary(PlanStep step) {
         return step instanceof PlanStep.RecordMemberId latch && StepSimulator.projected(latch.id())
-                ? "latch %s under the id that etcd gives it".formatted(latch.member())
+                ? "record the member ID of %s".formatted(latch.member())
                 : step.summary();
     }
 

@@ -22,62 +22,62 @@ import dev.quorate.manager.spec.ClusterSpec;
 
 import java.time.Instant;
 
-/// Decides the next step towards what was asked, from what is wanted and what is seen.
+/// Decides the next step from the requested and the observed state.
 ///
-/// It is a pure function: no I/O, no clock, no threads. Whoever calls it carries out the one step,
-/// looks again and asks again, so an interruption anywhere costs nothing but the look.
+/// The planner is a pure function without I/O, clocks or threads. The caller applies one step,
+/// observes the cluster and asks again, so an operation can be interrupted at any point.
 public final class Planner {
-    /// @param spec what the cluster is to be
-    /// @param view what it is
-    /// @param history what was asked, and what observation cannot tell
+    /// @param spec the desired state
+    /// @param view the observed state
+    /// @param history the request and the facts that cannot be observed
     /// @param now the time of the decision, for deadlines
     public Decision decide(
             ClusterSpec spec, ClusterView view, ClusterHistory history, Instant now) {
         return advise(spec, view, history, now).next();
     }
 
-    /// The same, and what else there is to say.
+    /// Returns the next decision together with all outstanding refusals and waits.
     public PlanResult advise(
             ClusterSpec spec, ClusterView view, ClusterHistory history, Instant now) {
         if (history.open().isEmpty()) {
-            return PlanResult.only(new Converged("nothing is asked of it"));
+            return PlanResult.only(new Converged("no operation is in progress"));
         }
         var seen =
                 RollbackDetector.marked(view, history.appliedIndexes(), history.vigil().ailments());
         var operation = history.open().get();
-        // Unasked, nobody acts on a number that was only written into a file.
+        // Automatic repair ignores a member count that was edited in the spec but not applied.
         var wanted =
                 operation.intent() instanceof Repair
                         ? history.vigil().applied().map(spec::withMembers).orElse(spec)
                         : spec;
-        var situation = new PlanContext(wanted, seen, history, operation, now);
-        return new SplitBrainCheck(situation)
+        var context = new PlanContext(wanted, seen, history, operation, now);
+        return new SplitBrainCheck(context)
                 .refusal()
                 .map(PlanResult::only)
-                .orElseGet(() -> advise(situation, spec));
+                .orElseGet(() -> advise(context, spec));
     }
 
-    private static PlanResult advise(PlanContext situation, ClusterSpec spec) {
-        return switch (situation.operation().intent()) {
-            case Repair _ -> new RemediationPlanner(situation, spec.members()).decide();
+    private static PlanResult advise(PlanContext context, ClusterSpec spec) {
+        return switch (context.operation().intent()) {
+            case Repair _ -> new RemediationPlanner(context, spec.members()).decide();
             case Create create ->
                     PlanResult.only(
                             BootstrapPlanner.create(
-                                    situation, create.incarnation(), create.placements()));
+                                    context, create.incarnation(), create.placements()));
             case Restore restore ->
                     PlanResult.only(
                             BootstrapPlanner.restore(
-                                    situation, restore.incarnation(), restore.placements()));
-            case Destroy _ -> PlanResult.only(new TeardownPlanner(situation).decide());
+                                    context, restore.incarnation(), restore.placements()));
+            case Destroy _ -> PlanResult.only(new TeardownPlanner(context).decide());
             case Reconcile _, Replace _, Remove _, Promote _, MoveLeader _ ->
-                    PlanResult.only(new ReconcilePlanner(situation).decide());
-            case Start start -> PlanResult.only(new ProcessPlanner(situation).start(start.hosts()));
+                    PlanResult.only(new ReconcilePlanner(context).decide());
+            case Start start -> PlanResult.only(new ProcessPlanner(context).start(start.hosts()));
             case Stop stop ->
                     PlanResult.only(
-                            new ProcessPlanner(situation).stop(stop.hosts(), stop.accepted()));
+                            new ProcessPlanner(context).stop(stop.hosts(), stop.accepted()));
             case Restart restart ->
                     PlanResult.only(
-                            new ProcessPlanner(situation)
+                            new ProcessPlanner(context)
                                     .restart(restart.hosts(), restart.accepted()));
         };
     }

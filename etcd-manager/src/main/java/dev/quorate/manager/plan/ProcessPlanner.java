@@ -1,6 +1,7 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Text;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.Data;
@@ -15,224 +16,229 @@ import dev.quorate.manager.plan.model.PlanStep.StopMember;
 import java.util.List;
 import java.util.Optional;
 
-/// Starts, stops and restarts processes; the member list stays as it is.
-record ProcessPlanner(PlanContext situation) {
-    /// Everything that is intact runs before anybody is told what is not: it may be a quorum.
+/// Starts, stops and restarts member processes without changing the member list.
+record ProcessPlanner(PlanContext context) {
+    /// Starts every intact member before reporting one that cannot start, because the intact
+    /// members may form a quorum.
     Decision start(List<String> hosts) {
-        var ended = chosen(hosts).stream().filter(at -> !at.running()).toList();
+        var ended = chosen(hosts).stream().filter(host -> !host.running()).toList();
         var settled = settled(chosen(hosts).stream().filter(HostView::running).toList());
-        var intact = situation.leastStarted(ended.stream(), settled instanceof Wait);
+        var intact = context.leastStarted(ended.stream(), settled instanceof Wait);
         if (intact.isPresent()) {
-            return situation.resume(intact.get(), "it was asked for, and its data is intact");
+            return context.resume(
+                    intact.get(), "requested by the operator, and the data is intact");
         }
         return ended.isEmpty() || settled instanceof Wait ? settled : cannotStart(ended.getFirst());
     }
 
     private Decision settled(List<HostView> asked) {
-        var view = situation.view();
+        var view = context.view();
         var running =
                 view.hosts().stream()
                         .filter(HostView::running)
-                        .filter(at -> at.identity().map(DataOwner::ours).orElse(false))
+                        .filter(host -> host.identity().map(DataOwner::ours).orElse(false))
                         .count();
-        var need = situation.spec().members() / 2 + 1;
+        var need = context.spec().members() / 2 + 1;
         if (running < need) {
             return new Converged(
-                    "%d of %d members run; the quorum needs %d more"
-                            .formatted(running, situation.spec().members(), need - running));
+                    "%d/%d members running; quorum needs %d more"
+                            .formatted(running, context.spec().members(), need - running));
         }
-        var waiting = asked.stream().filter(at -> !serves(at)).map(PlanContext::memberOf).toList();
+        var waiting =
+                asked.stream().filter(host -> !serves(host)).map(PlanContext::memberOf).toList();
         if (waiting.isEmpty()) {
-            return new Converged("the members serve");
+            return new Converged("the requested members are running");
         }
-        return situation.waitFor(
-                "waiting for %s to serve".formatted(String.join(", ", waiting)),
+        return context.waitFor(
+                "waiting for %s to become healthy".formatted(String.join(", ", waiting)),
                 PlanContext.PATIENCE,
                 notServing(waiting));
     }
 
     Decision stop(List<String> hosts, boolean accepted) {
-        for (var at : chosen(hosts)) {
-            if (at.running()) {
-                return end(at, accepted, "it was asked for");
+        for (var host : chosen(hosts)) {
+            if (host.running()) {
+                return end(host, accepted, "requested by the operator");
             }
         }
-        return new Converged("the members are stopped");
+        return new Converged("the requested members are stopped");
     }
 
     Decision restart(List<String> hosts, boolean accepted) {
         var pending = chosen(hosts).stream().filter(this::notYetRestarted).toList();
-        for (var at : chosen(hosts)) {
-            if (!at.running()) {
-                return situation.startable(at)
-                        ? situation.resume(at, "it is being restarted")
-                        : cannotStart(at);
+        for (var host : chosen(hosts)) {
+            if (!host.running()) {
+                return context.startable(host)
+                        ? context.resume(host, "the member is being restarted")
+                        : cannotStart(host);
             }
         }
-        // Whoever accepts an outage of one does not mean all of them at once.
-        var unsettled = accepted ? notServingBefore(pending, hosts) : situation.unhealthyVoters();
+        // Accepting an outage does not mean stopping all members at once.
+        var unsettled = accepted ? notServingBefore(pending, hosts) : context.unhealthyVoters();
         if (!unsettled.isEmpty()) {
-            return situation.waitFor(
-                    "waiting for %s".formatted(String.join(", ", unsettled)),
+            return context.waitFor(
+                    "waiting for %s to become healthy".formatted(String.join(", ", unsettled)),
                     PlanContext.PATIENCE,
                     notServing(unsettled));
         }
         return pending.isEmpty()
-                ? new Converged("every member has been restarted and serves")
-                : end(pending.getFirst(), accepted, "one at a time");
+                ? new Converged("the requested members were restarted")
+                : end(pending.getFirst(), accepted, "members are restarted one at a time");
     }
 
-    /// Who was restarted and does not serve yet, while others still do that are to be stopped.
-    /// Where none does, it may take all of them for a quorum.
+    /// Lists the restarted members that are not healthy yet. Returns none if no pending member is
+    /// healthy either, because quorum may then require restarting all of them.
     private List<String> notServingBefore(List<HostView> pending, List<String> hosts) {
         return pending.stream().noneMatch(ProcessPlanner::serves)
                 ? List.of()
                 : chosen(hosts).stream()
-                        .filter(at -> !notYetRestarted(at) && !serves(at))
+                        .filter(host -> !notYetRestarted(host) && !serves(host))
                         .map(PlanContext::memberOf)
                         .toList();
     }
 
-    private static boolean serves(HostView at) {
-        return at.answered().filter(said -> said.linearizable() || said.learner()).isPresent();
+    private static boolean serves(HostView host) {
+        return host.answered()
+                .filter(status -> status.linearizable() || status.learner())
+                .isPresent();
     }
 
-    /// The start of a process is told as a time since the boot of its machine, and that in whole
-    /// seconds: who was started at once may seem to be older than what was asked.
-    private boolean notYetRestarted(HostView at) {
-        return !situation.operation().starts().containsKey(at.host().name())
-                && at.runningSince()
-                        .filter(since -> since.isBefore(situation.operation().openedAt()))
+    /// Checks the recorded starts as well as the start time. A process's start time is derived from
+    /// the boot time in whole seconds, so a new process can appear older than the request.
+    private boolean notYetRestarted(HostView host) {
+        return !context.operation().starts().containsKey(host.name())
+                && host.runningSince()
+                        .filter(since -> since.isBefore(context.operation().openedAt()))
                         .isPresent();
     }
 
-    private Decision end(HostView at, boolean accepted, String reason) {
-        var step = new StopMember(at.host().name(), PlanContext.memberOf(at));
+    private Decision end(HostView host, boolean accepted, String reason) {
+        var step = new StopMember(host.name(), PlanContext.memberOf(host));
         if (accepted) {
-            return situation.gate().passUnguarded(step, reason);
+            return context.gate().passUnguarded(step, reason);
         }
         var yielding =
-                situation
-                        .memberAt(at)
-                        .filter(_ -> situation.view().quorum().tolerate() > 0)
-                        .flatMap(leaving -> situation.yieldLeadership(leaving, reason));
+                context.memberAt(host)
+                        .filter(_ -> context.view().quorum().tolerate() > 0)
+                        .flatMap(leaving -> context.yieldLeadership(leaving, reason));
         return yielding.orElseGet(() -> guarded(step, reason));
     }
 
     private Decision guarded(StopMember step, String reason) {
-        var decision = situation.gate().pass(step, reason);
+        var decision = context.gate().pass(step, reason);
         if (!(decision instanceof Refuse refuse)) {
             return decision;
         }
         var meant =
-                "if that outage is meant: quorate member %s %s -c %s --override quorum-margin --reason TEXT"
+                "quorate member %s %s -c %s --override quorum-margin --reason TEXT  # to accept the outage"
                         .formatted(
-                                situation.operation().intent() instanceof Intent.Restart
+                                context.operation().intent() instanceof Intent.Restart
                                         ? "restart"
                                         : "stop",
                                 String.join(" ", asked(step)),
-                                situation.spec().name());
+                                context.spec().name());
         return new Refuse(
                 refuse.code(),
                 refuse.hazard(),
-                othersServe() ? meant : refuse.remedy() + "; " + meant);
+                othersServe() ? meant : refuse.remedy() + "\n" + meant);
     }
 
-    /// All members that were named, of which some may be stopped by now.
+    /// Lists all members named in the request, including those already stopped.
     private List<String> asked(StopMember step) {
-        return situation.operation().intent() instanceof Intent.Stop(var hosts, _)
+        return context.operation().intent() instanceof Intent.Stop(var hosts, _)
                 ? chosen(hosts).stream().map(PlanContext::memberOf).toList()
                 : List.of(step.member());
     }
 
     private boolean othersServe() {
         var hosts =
-                situation.operation().intent() instanceof Intent.Stop(var named, _)
+                context.operation().intent() instanceof Intent.Stop(var named, _)
                         ? chosen(named)
                         : List.<HostView>of();
-        return situation.view().voters().stream()
+        return context.view().voters().stream()
                 .filter(seen -> seen.host().filter(hosts::contains).isEmpty())
                 .allMatch(MemberView::healthy);
     }
 
-    private Refuse cannotStart(HostView at) {
+    private Refuse cannotStart(HostView host) {
         var member =
-                situation
-                        .memberAt(at)
+                context.memberAt(host)
                         .map(known -> known.member().label())
-                        .orElse(PlanContext.memberOf(at));
-        var name = situation.spec().name();
-        if (!at.reachable()) {
+                        .orElse(PlanContext.memberOf(host));
+        var name = context.spec().name();
+        if (!host.reachable()) {
             return new Refuse(
                     ErrorCode.HOST_UNREACHABLE,
-                    "host %s cannot be inspected, so %s cannot be started: %s"
-                            .formatted(at.host().name(), member, at.whyUnseen()),
-                    "type it again when the host is back; if it is lost: " + replacing(member));
-        }
-        var notLost =
-                situation
-                        .memberAt(at)
-                        .flatMap(new DegradedConditions(situation)::ofVoter)
-                        .filter(Refuse.class::isInstance)
-                        .map(Refuse.class::cast);
-        if (at.data() != Data.PRESENT && notLost.isPresent()) {
-            return notLost.get();
-        }
-        if (at.trouble().map(HostView.Trouble::corrupt).orElse(false)
-                || at.data() != Data.PRESENT) {
-            return new Refuse(
-                    ErrorCode.DATA_LOST,
-                    "the data of %s on %s is %s; its id must not run again"
-                            .formatted(
-                                    member,
-                                    at.host().name(),
-                                    at.data() == Data.PRESENT ? "damaged" : "gone"),
-                    (at.data() == Data.PRESENT || situation.memberAt(at).isPresent()
-                                    ? ""
-                                    : "if its volume is only missing, mount it; else: ")
+                    "cannot start %2$s: host %1$s cannot be inspected: %3$s"
+                            .formatted(host.name(), member, host.whyUnseen()),
+                    "run the same command again when the host is back; if the host is lost:\n"
                             + replacing(member));
         }
-        if (situation.livesElsewhere(at)) {
+        var notLost =
+                context.memberAt(host)
+                        .flatMap(new DegradedConditions(context)::ofVoter)
+                        .filter(Refuse.class::isInstance)
+                        .map(Refuse.class::cast);
+        if (host.data() != Data.PRESENT && notLost.isPresent()) {
+            return notLost.get();
+        }
+        if (host.trouble().map(HostView.Trouble::corrupt).orElse(false)
+                || host.data() != Data.PRESENT) {
+            return new Refuse(
+                    ErrorCode.DATA_LOST,
+                    "cannot start %s on %s: its data is %s, so its ID must not be reused"
+                            .formatted(
+                                    member,
+                                    host.name(),
+                                    host.data() == Data.PRESENT ? "corrupt" : "missing"),
+                    (host.data() == Data.PRESENT || context.memberAt(host).isPresent()
+                                    ? ""
+                                    : "mount the volume if it is not mounted; otherwise:\n")
+                            + replacing(member));
+        }
+        if (context.livesElsewhere(host)) {
             return new Refuse(
                     ErrorCode.STALE_DATA_COPY,
-                    "%s has another place by now, and what is on host %s is a copy: started, it might vote twice"
-                            .formatted(member, at.host().name()),
-                    "see where: quorate etcdctl -c %s -- member list; %s"
-                            .formatted(name, situation.ifItBelongsOn(at)));
+                    "cannot start %s on host %s: the member has moved, and this copy of its data could vote twice"
+                            .formatted(member, host.name()),
+                    "quorate etcdctl -c %s -- member list  # shows the member's current address\n%s"
+                            .formatted(name, context.ifItBelongsOn(host)));
         }
         return new Refuse(
                 ErrorCode.NOT_A_MEMBER,
-                "what is on host %s is not a member of %s%s"
+                "the data on host %s does not belong to a member of cluster %s%s"
                         .formatted(
-                                at.host().name(),
+                                host.name(),
                                 name,
-                                at.identity().map(who -> ": " + who.owner()).orElse("")),
+                                host.identity()
+                                        .map(record -> ": found " + record.owner())
+                                        .orElse("")),
                 "quorate cluster status -c %s".formatted(name));
     }
 
-    /// Nobody is replaced without a quorum.
+    /// Returns the remedy for a lost member. A replacement requires quorum.
     private String replacing(String member) {
-        var replace = "quorate member replace %s -c %s".formatted(member, situation.spec().name());
-        return situation.view().quorum().held()
+        var replace = "quorate member replace %s -c %s".formatted(member, context.spec().name());
+        return context.view().quorum().held()
                 ? replace
-                : new QuorumLossDiagnosis(situation).missing() instanceof Refuse lost
+                : new QuorumLossDiagnosis(context).missing() instanceof Refuse lost
                         ? lost.remedy()
-                        : "once the others serve, " + replace;
+                        : replace + "  # once the other members are healthy";
     }
 
     private Refuse notServing(List<String> members) {
         return new Refuse(
                 ErrorCode.NOT_SERVING,
-                "after %d s these members do not serve: %s"
-                        .formatted(PlanContext.PATIENCE.toSeconds(), String.join(", ", members)),
-                "quorate cluster status -c %s".formatted(situation.spec().name()));
+                "members are not healthy after %s: %s"
+                        .formatted(Text.duration(PlanContext.PATIENCE), String.join(", ", members)),
+                "quorate cluster status -c %s".formatted(context.spec().name()));
     }
 
     private List<HostView> chosen(List<String> hosts) {
         return hosts.stream()
-                .map(situation.view()::host)
+                .map(context.view()::host)
                 .flatMap(Optional::stream)
-                .filter(at -> !situation.abandoned(at))
+                .filter(host -> !context.abandoned(host))
                 .toList();
     }
 }

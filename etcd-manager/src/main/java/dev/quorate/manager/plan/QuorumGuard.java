@@ -27,14 +27,14 @@ import dev.quorate.manager.spec.value.MemberId;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// The one way from a wish to a step: no step passes that would cost the quorum.
+/// Refuses steps that would lose quorum. Every planned step passes through this guard.
 ///
-/// A step that stops, promotes or removes a voter passes only if, counting unknown as failed, the
-/// healthy voters after it are a quorum of the voters after it; where nobody says who the voters
-/// are, nothing is stopped. A change of membership passes only on a member list that a linearizable
-/// read confirmed. Starting a member on its own intact data always passes.
+/// A step that stops, promotes or removes a voter is allowed only if the healthy voters still form
+/// a quorum afterward; members in an unknown state count as failed. Without a member list, no
+/// member is stopped. A membership change requires a member list confirmed by a linearizable read.
+/// Starting a member from its own intact data is always allowed.
 ///
-/// @param cluster its name, for what a person is told to type
+/// @param cluster the cluster name, for remedies
 record QuorumGuard(String cluster, ClusterView view) {
     Decision pass(PlanStep step, String reason) {
         var before = view.quorum();
@@ -54,33 +54,43 @@ record QuorumGuard(String cluster, ClusterView view) {
         if (step instanceof StopMember && view.membership().isEmpty()) {
             return new Refuse(
                     ErrorCode.QUORUM_UNKNOWN,
-                    "to %s could cost the quorum: no member says who belongs to the cluster"
+                    "cannot %s: quorum is unknown because no member returned the member list"
                             .formatted(step.summary()),
-                    "see why they do not answer: " + look());
+                    look());
         }
         if (needsQuorum && !(after.held() && before.held())) {
             return new Refuse(
                     ErrorCode.QUORUM_MARGIN,
-                    "to %s would leave %s".formatted(step.summary(), after),
+                    "cannot %s: %s".formatted(step.summary(), risk(before, after)),
                     before.held() && after.voters() == 0
-                            ? "add others first: quorate cluster scale 3 -c %1$s; or end the cluster: quorate cluster destroy %1$s"
+                            ? "quorate cluster scale 3 -c %1$s  # to add other voters first\nquorate cluster destroy %1$s  # to destroy the cluster instead"
                                     .formatted(cluster)
-                            : "bring the members back that do not serve: " + look());
+                            : look() + "  # then recover the unhealthy members");
         }
         if (step.changesMembership() && !confirmed()) {
             return new Refuse(
                     ErrorCode.STALE_VIEW,
-                    "no member confirmed its member list by a read through the quorum",
-                    "look again: " + look());
+                    "cannot %s: no member confirmed the member list with a linearizable read"
+                            .formatted(step.summary()),
+                    look());
         }
         return new Proceed(step, reason, before, after);
+    }
+
+    private static String risk(Quorum before, Quorum after) {
+        if (!before.held()) {
+            return "the cluster has no quorum (%s)".formatted(before);
+        }
+        return after.voters() == 0
+                ? "it is the only voter"
+                : "the cluster would lose quorum (%s)".formatted(after);
     }
 
     private String look() {
         return "quorate cluster status -c " + cluster;
     }
 
-    /// For the steps that a person has accepted by name or that end a cluster.
+    /// Allows a step without checks, for an explicit override or for destroying a cluster.
     Decision passUnguarded(PlanStep step, String reason) {
         return new Proceed(step, reason, view.quorum(), after(step));
     }
@@ -121,37 +131,38 @@ record QuorumGuard(String cluster, ClusterView view) {
         return view.member(id).flatMap(MemberView::answered).isPresent();
     }
 
-    /// One that runs on data that was deleted serves until it ends. One that does not answer us may
-    /// be what the quorum rests on all the same; that nobody reads through it just now may be an
-    /// election, or a slow disk.
-    private boolean mayBearQuorum(String host) {
-        return votersOn(host).findAny().isPresent()
-                && view.host(host)
-                        .filter(at ->
-                                at.running()
-                                        || at.answered()
+    /// Returns whether quorum may depend on the host's member. A member whose data was deleted
+    /// serves until it exits. A running member that does not respond to Quorate may still be part
+    /// of the quorum, and an election or a slow disk can fail its linearizable reads.
+    private boolean mayBearQuorum(String hostName) {
+        return votersOn(hostName).findAny().isPresent()
+                && view.host(hostName)
+                        .filter(host ->
+                                host.running()
+                                        || host.answered()
                                                 .filter(ProbeResult.Answered::linearizable)
                                                 .isPresent())
                         .isPresent();
     }
 
-    private boolean healthyVoterOn(String host) {
-        return votersOn(host).anyMatch(MemberView::healthy);
+    private boolean healthyVoterOn(String hostName) {
+        return votersOn(hostName).anyMatch(MemberView::healthy);
     }
 
-    private Stream<MemberView> votersOn(String host) {
-        var at = view.host(host);
+    private Stream<MemberView> votersOn(String hostName) {
+        var host = view.host(hostName);
         return view.voters().stream()
                 .filter(seen ->
                         seen.host().isPresent()
-                                ? seen.host().equals(at)
-                                : at.filter(own -> runs(own, seen)).isPresent());
+                                ? seen.host().equals(host)
+                                : host.filter(own -> runs(own, seen)).isPresent());
     }
 
-    /// Somebody may have given a member another peer URL, which no host of the specification has.
-    private static boolean runs(HostView at, MemberView seen) {
+    /// Matches a member by ID, because its peer URL may have been changed to one that is not in the
+    /// spec.
+    private static boolean runs(HostView host, MemberView seen) {
         var id = Optional.of(seen.member().id());
-        return at.answered().map(ProbeResult.Answered::member).equals(id)
-                || at.identity().filter(DataOwner::ours).flatMap(DataOwner::id).equals(id);
+        return host.answered().map(ProbeResult.Answered::member).equals(id)
+                || host.identity().filter(DataOwner::ours).flatMap(DataOwner::id).equals(id);
     }
 }

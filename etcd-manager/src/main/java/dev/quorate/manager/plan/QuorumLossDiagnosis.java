@@ -1,6 +1,7 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Text;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.Data;
@@ -12,101 +13,101 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// What is said while no quorum is seen. Then nothing is done but to start what is intact.
+/// Explains why no quorum is observed. Without quorum, Quorate only starts intact members.
 ///
-/// Lost is a quorum only where too few members can be alive. A manager that is cut off, or members
-/// that are frozen or cut off from each other, look alike from here, and have lost nothing.
-record QuorumLossDiagnosis(PlanContext situation) {
+/// Quorum counts as lost only if too few members can be alive. Frozen members and network
+/// partitions, including one that isolates Quorate, look similar but lose no data.
+record QuorumLossDiagnosis(PlanContext context) {
     Decision missing() {
         var carriers = carriers();
         var need = carriers.size() / 2 + 1;
         var running =
-                carriers.stream().filter(at -> at.filter(HostView::running).isPresent()).count();
+                carriers.stream()
+                        .filter(host -> host.filter(HostView::running).isPresent())
+                        .count();
         var alive = carriers.stream().filter(QuorumLossDiagnosis::mayBeAlive).count();
         if (running >= need) {
-            return situation.waitFor(
-                    "%d members run and have no quorum yet".formatted(running),
+            return context.waitFor(
+                    "waiting for quorum (%s running)".formatted(Text.count(running, "member")),
                     PlanContext.PATIENCE,
                     unseen());
         }
         return alive >= need ? unseen() : lost();
     }
 
-    /// Where each voter lives. While nobody tells the member list, the records of the hosts tell
-    /// how many there are, the specification may want more, and a host that is out of reach may
-    /// carry one.
+    /// Returns the host of each voter. Without a member list, uses the hosts that have an identity
+    /// record or are unreachable, because the spec may list more members than exist.
     private List<Optional<HostView>> carriers() {
-        var voters = situation.view().voters();
+        var voters = context.view().voters();
         return voters.isEmpty()
-                ? situation.view().hosts().stream()
-                        .filter(at ->
-                                !at.reachable() || at.identity().map(DataOwner::ours).orElse(false))
+                ? context.view().hosts().stream()
+                        .filter(host ->
+                                !host.reachable()
+                                        || host.identity().map(DataOwner::ours).orElse(false))
                         .map(Optional::of)
                         .toList()
                 : voters.stream().map(MemberView::host).toList();
     }
 
     private static boolean mayBeAlive(Optional<HostView> carrier) {
-        return carrier.map(at -> at.running() || !at.reachable()).orElse(true);
+        return carrier.map(host -> host.running() || !host.reachable()).orElse(true);
     }
 
-    /// Why nothing is done while members may only not be heard.
+    /// Explains that quorum cannot be confirmed although enough members may be alive.
     private Refuse unseen() {
-        var name = situation.spec().name();
+        var name = context.spec().name();
         var silent =
-                situation.view().hosts().stream()
-                        .filter(at -> mayBeAlive(Optional.of(at)))
-                        .filter(at -> at.answered().filter(said -> said.linearizable()).isEmpty())
+                context.view().hosts().stream()
+                        .filter(host -> mayBeAlive(Optional.of(host)))
+                        .filter(host ->
+                                host.answered().filter(status -> status.linearizable()).isEmpty())
                         .map(QuorumLossDiagnosis::named)
                         .toList();
         return new Refuse(
                 ErrorCode.QUORUM_UNCONFIRMED,
-                "no quorum is seen from here: what is on %s may be alive and does not serve us; a cut"
-                                .formatted(String.join(", ", silent))
-                        + " network or a frozen process is no loss, so nothing is done",
-                ("see who answers: quorate cluster status -c %1$s; and what a member says:"
-                                + " quorate member logs MEMBER -c %1$s")
+                "cannot confirm quorum: members on %s may be running but do not serve linearizable reads; no action is taken, because the cause may be a network partition or a frozen process"
+                        .formatted(String.join(", ", silent)),
+                "quorate cluster status -c %1$s\nquorate member logs MEMBER -c %1$s"
                         .formatted(name));
     }
 
-    private static String named(HostView at) {
-        var name = at.host().name();
-        return at.reachable() ? name : "%s (%s)".formatted(name, at.whyUnseen());
+    private static String named(HostView host) {
+        var name = host.name();
+        return host.reachable() ? name : "%s (%s)".formatted(name, host.whyUnseen());
     }
 
-    /// Why a cluster without quorum cannot be helped from here.
+    /// Explains that too few members can be alive to form a quorum.
     private Refuse lost() {
-        var spec = situation.spec();
-        var running = situation.view().hosts().stream().filter(HostView::running).count();
+        var spec = context.spec();
+        var running = context.view().hosts().stream().filter(HostView::running).count();
         var gone =
-                situation.view().hosts().stream()
-                        .filter(at -> at.identity().map(DataOwner::ours).orElse(false))
-                        .filter(at -> at.data() != Data.PRESENT)
-                        .map(at -> at.identity().map(DataOwner::member).orElse(""))
+                context.view().hosts().stream()
+                        .filter(host -> host.identity().map(DataOwner::ours).orElse(false))
+                        .filter(host -> host.data() != Data.PRESENT)
+                        .map(host -> host.identity().map(DataOwner::member).orElse(""))
                         .toList();
         var others =
-                situation.view().hosts().stream()
-                        .filter(at -> at.identity().filter(DataOwner::ofOthers).isPresent())
-                        .map(at ->
-                                "; on host %s is %s"
+                context.view().hosts().stream()
+                        .filter(host -> host.identity().filter(DataOwner::ofOthers).isPresent())
+                        .map(host ->
+                                "; host %s contains %s"
                                         .formatted(
-                                                at.host().name(),
-                                                at.identity().map(DataOwner::owner).orElse("")))
+                                                host.name(),
+                                                host.identity().map(DataOwner::owner).orElse("")))
                         .collect(Collectors.joining());
         return new Refuse(
                 ErrorCode.QUORUM_LOST,
-                "no quorum: of %d wanted voters %d run%s%s"
+                "quorum lost: %2$d/%1$d members running%3$s%4$s"
                         .formatted(
                                 spec.members(),
                                 running,
                                 gone.isEmpty()
                                         ? ""
-                                        : ", and the data of %s is gone"
+                                        : "; the data of %s is missing"
                                                 .formatted(String.join(", ", gone)),
                                 others),
-                "bring back the hosts of the missing members with their data; if that is"
-                        + " impossible,"
-                        + " restore: quorate restore plan -c %s --latest --as NAME --local %d"
-                                .formatted(spec.name(), spec.membersAnew()));
+                "recover the hosts of the missing members with their data\n"
+                        + context.restoreCommand()
+                        + "  # if they cannot be recovered");
     }
 }

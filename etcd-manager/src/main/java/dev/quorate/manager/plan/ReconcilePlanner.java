@@ -1,6 +1,7 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Text;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.DataOwner.Stage;
 import dev.quorate.manager.observe.HostView;
@@ -25,58 +26,56 @@ import dev.quorate.manager.spec.value.MemberId;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/// Brings a founded cluster to what is wanted, one step at a time, in this order:
+/// Reconciles an existing cluster with its spec, one step at a time, in this order:
 ///
-/// 1. start members whose data is intact; with no quorum, that is all that is ever done,
-/// 2. write down ids that etcd has given out,
-/// 3. clear hosts of members that the cluster no longer has,
-/// 4. bring a learner to its vote, or take it back,
-/// 5. replace, remove and add voters,
-/// 6. wait until every voter serves.
+/// 1. Start members whose data is intact. Without quorum, nothing else is done.
+/// 2. Record the member IDs that etcd has assigned.
+/// 3. Clean up the hosts of removed members.
+/// 4. Promote or remove a learner.
+/// 5. Replace, remove and add voters.
+/// 6. Wait until every voter is healthy.
 ///
-/// Steps 2 to 4 finish what an interrupted round left, so that at most one change of membership is
-/// ever under way.
-record ReconcilePlanner(PlanContext situation) {
+/// Steps 2 to 4 complete interrupted work, so that at most one membership change is in progress.
+record ReconcilePlanner(PlanContext context) {
     Decision decide() {
-        var view = situation.view();
+        var view = context.view();
         var quorum =
                 view.quorum().held()
                         && view.membership().filter(list -> list.confirmed()).isPresent();
         var missing =
                 quorum
                         ? Optional.<Decision>empty()
-                        : Optional.of(new QuorumLossDiagnosis(situation).missing());
+                        : Optional.of(new QuorumLossDiagnosis(context).missing());
         return startIntact(missing.filter(Wait.class::isInstance).isPresent())
                 .or(() -> missing)
                 .or(this::latch)
                 .or(this::clearLeftovers)
-                .or(() -> new LearnerPlanner(situation).decide())
-                .or(() -> new MembershipPlanner(situation).decide())
+                .or(() -> new LearnerPlanner(context).decide())
+                .or(() -> new MembershipPlanner(context).decide())
                 .or(this::moveLeader)
                 .orElseGet(this::settled);
     }
 
-    /// @param awaited whether those that run may come to a quorum in a moment
+    /// @param awaited whether the running members may reach quorum soon
     private Optional<Decision> startIntact(boolean awaited) {
-        return situation
-                .leastStarted(
-                        situation.view().hosts().stream()
-                                .filter(at -> !leaving(at))
-                                .filter(at -> joinedOrStarted(at)),
+        return context.leastStarted(
+                        context.view().hosts().stream()
+                                .filter(host -> !leaving(host))
+                                .filter(host -> joinedOrStarted(host)),
                         awaited)
-                .map(at -> situation.resume(at, "its data is intact"));
+                .map(host -> context.resume(host, "the member is down and its data is intact"));
     }
 
-    static boolean joinedOrStarted(HostView at) {
-        return at.identity()
-                .map(who -> who.stage() == Stage.JOINED || who.stage() == Stage.STARTED)
+    static boolean joinedOrStarted(HostView host) {
+        return host.identity()
+                .map(record -> record.stage() == Stage.JOINED || record.stage() == Stage.STARTED)
                 .orElse(false);
     }
 
-    /// A member that the operation takes out is not started on the way.
-    private boolean leaving(HostView at) {
+    /// Returns whether the operation removes this host's member, which then must not be started.
+    private boolean leaving(HostView host) {
         var victim =
-                switch (situation.operation().intent()) {
+                switch (context.operation().intent()) {
                     case Replace replace -> Optional.of(replace.victim());
                     case Remove remove -> Optional.of(remove.victim());
                     case Intent.Reconcile _,
@@ -91,225 +90,223 @@ record ReconcilePlanner(PlanContext situation) {
                             Intent.Destroy _ ->
                             Optional.<MemberId>empty();
                 };
-        return victim.isPresent() && at.identity().flatMap(DataOwner::id).equals(victim);
+        return victim.isPresent() && host.identity().flatMap(DataOwner::id).equals(victim);
     }
 
     Optional<Decision> latch() {
-        for (var seen : situation.view().members()) {
+        for (var seen : context.view().members()) {
             var identity = seen.host().flatMap(HostView::identity).filter(DataOwner::ours);
-            var said = seen.answered();
-            if (identity.isEmpty() || said.isEmpty()) {
+            var status = seen.answered();
+            if (identity.isEmpty() || status.isEmpty()) {
                 continue;
             }
             if (identity.get().stage() == Stage.STARTED
                     && identity.get().id().map(seen.member().id()::equals).orElse(true)) {
                 return Optional.of(
-                        situation
-                                .gate()
+                        context.gate()
                                 .pass(
                                         new RecordMemberId(
                                                 seen.host().get().host().name(),
                                                 identity.get().member(),
                                                 seen.member().id(),
-                                                said.get().clusterId()),
-                                        "it answers under this id"));
+                                                status.get().clusterId()),
+                                        "the member responds with this ID"));
             }
         }
         return Optional.empty();
     }
 
-    /// After a reboot a volume may have another number, and an empty mount point must still be told
-    /// from it later. Nothing waits for that.
+    /// Updates the identity record if the volume's device number has changed, as it can after a
+    /// reboot. The number distinguishes the volume from an empty mount point. This step has the
+    /// lowest priority.
     Optional<Decision> latchOnVolume() {
-        return situation.view().members().stream()
+        return context.view().members().stream()
                 .filter(MemberView::healthy)
                 .flatMap(seen -> seen.host().stream())
-                .filter(at -> at.data() == HostView.Data.PRESENT)
-                .filter(at -> !at.signs().otherVolume().isEmpty())
-                .flatMap(
-                        at -> at.answered().stream().flatMap(said -> latchAgain(at, said).stream()))
+                .filter(host -> host.data() == HostView.Data.PRESENT)
+                .filter(host -> !host.signs().otherVolume().isEmpty())
+                .flatMap(host ->
+                        host.answered().stream()
+                                .flatMap(status -> latchAgain(host, status).stream()))
                 .findFirst();
     }
 
-    private Optional<Decision> latchAgain(HostView at, Answered said) {
-        return at.identity()
+    private Optional<Decision> latchAgain(HostView host, Answered status) {
+        return host.identity()
                 .filter(DataOwner::ours)
-                .filter(who -> who.stage() == Stage.JOINED)
-                .filter(who -> who.id().equals(Optional.of(said.member())))
-                .map(who ->
-                        situation
-                                .gate()
+                .filter(record -> record.stage() == Stage.JOINED)
+                .filter(record -> record.id().equals(Optional.of(status.member())))
+                .map(record ->
+                        context.gate()
                                 .pass(
                                         new RecordMemberId(
-                                                at.host().name(),
-                                                who.member(),
-                                                said.member(),
-                                                said.clusterId()),
-                                        "its volume has another number than before"));
+                                                host.name(),
+                                                record.member(),
+                                                status.member(),
+                                                status.clusterId()),
+                                        "the volume's device number has changed"));
     }
 
     private Optional<Decision> clearLeftovers() {
         return clearLeftovers(_ -> true);
     }
 
-    /// @param mayTouch whether a host may be cleared
+    /// @param mayTouch selects the hosts that may be cleaned up
     Optional<Decision> clearLeftovers(Predicate<HostView> mayTouch) {
-        for (var at : situation.view().hosts()) {
-            if (!mayTouch.test(at)
-                    || !at.reachable()
-                    || at.identity().filter(who -> !who.ofOthers()).isEmpty()
-                    || situation.belongs(at)
-                    || hasAnother(at)
-                    || situation.abandoned(at)) {
+        for (var host : context.view().hosts()) {
+            if (!mayTouch.test(host)
+                    || !host.reachable()
+                    || host.identity().filter(record -> !record.ofOthers()).isEmpty()
+                    || context.belongs(host)
+                    || hasAnother(host)
+                    || context.abandoned(host)) {
                 continue;
             }
-            var next = clear(at);
-            if (!(next instanceof Proceed) || !mayGetAnother(at)) {
+            var next = clear(host);
+            if (!(next instanceof Proceed) || !mayGetAnother(host)) {
                 return Optional.of(next);
             }
         }
         return Optional.empty();
     }
 
-    /// Whoever has just removed it by another hand may be about to put another in its place, on the
-    /// same directory and with the same certificates.
-    private boolean mayGetAnother(HostView at) {
-        return situation.operation().intent() instanceof Intent.Repair
-                && situation.view().voters().size() < situation.spec().members()
-                && at.identity()
+    /// Returns whether the member was just removed outside Quorate. The operator may be about to
+    /// add a replacement that uses the same directory and certificates.
+    private boolean mayGetAnother(HostView host) {
+        return context.operation().intent() instanceof Intent.Repair
+                && context.view().voters().size() < context.spec().members()
+                && host.identity()
                         .flatMap(DataOwner::id)
-                        .filter(situation.history().vigil().voters()::contains)
+                        .filter(context.history().vigil().voters()::contains)
                         .isPresent();
     }
 
-    /// Another hand may have added it beside the record of the one before, and may be about to
-    /// start it with the certificates of that one.
-    private boolean hasAnother(HostView at) {
-        return at.answered().flatMap(said -> situation.view().member(said.member())).isPresent()
-                || situation.memberAt(at).isPresent();
+    /// Returns whether a new member was added outside Quorate on a host that still has the previous
+    /// member's record. The operator may be about to start it with the previous certificates.
+    private boolean hasAnother(HostView host) {
+        return host.answered().flatMap(status -> context.view().member(status.member())).isPresent()
+                || context.memberAt(host).isPresent();
     }
 
-    /// A member that was removed ends by itself, or has no quorum any more within a second or two.
-    /// One that keeps both is no leftover: see [SplitBrainCheck].
-    private Decision clear(HostView at) {
-        var member = PlanContext.memberOf(at);
-        if (at.answered().filter(said -> said.linearizable()).isPresent()) {
+    /// Stops a removed member and quarantines its data. A removed member exits or loses quorum
+    /// within a second or two. If it does neither, see [SplitBrainCheck].
+    private Decision clear(HostView host) {
+        var member = PlanContext.memberOf(host);
+        if (host.answered().filter(status -> status.linearizable()).isPresent()) {
             return new Wait(
-                    "waiting for %s to end: the cluster no longer has this member"
-                            .formatted(member),
-                    situation.now().plus(PlanContext.PATIENCE));
+                    "waiting for removed member %s to exit".formatted(member),
+                    context.now().plus(PlanContext.PATIENCE));
         }
-        var needed = mayBeNeeded(at, member);
-        if (needed.isPresent() && situation.operation().unattended()) {
+        var needed = mayBeNeeded(host, member);
+        if (needed.isPresent() && context.operation().unattended()) {
             return needed.get();
         }
         var reason =
-                "the cluster no longer has this member"
+                "the member was removed from the cluster"
                         + needed.map(refuse -> "; " + refuse.hazard()).orElse("");
-        return situation
-                .gate()
+        return context.gate()
                 .pass(
-                        at.running()
-                                ? new StopMember(at.host().name(), member)
-                                : new QuarantineData(at.host().name(), member, "removed"),
-                        at.running() ? reason : reason + "; nothing is deleted");
+                        host.running()
+                                ? new StopMember(host.name(), member)
+                                : new QuarantineData(host.name(), member, "removed"),
+                        reason);
     }
 
-    /// Unasked, nobody takes away what may be the only copy of acknowledged writes.
-    private Optional<Refuse> mayBeNeeded(HostView at, String member) {
+    /// Returns a refusal if the data may be the only copy of acknowledged writes. Such data is
+    /// never quarantined automatically.
+    private Optional<Refuse> mayBeNeeded(HostView host, String member) {
         var remedy =
-                "compare the data first; then set it aside, which deletes nothing: quorate cluster"
-                        + " apply -c "
-                        + situation.spec().name();
+                "compare the member's data with the cluster\nquorate cluster apply -c %s  # quarantines the data without deleting it"
+                        .formatted(context.spec().name());
         if (mostVotersAreGone()) {
             return Optional.of(
                     new Refuse(
                             ErrorCode.REMOVED_OUTSIDE,
-                            "another hand has removed most voters, as --force-new-cluster does: %s may have acknowledged writes that the cluster lacks"
+                            "%s may have acknowledged writes that the cluster lacks: most voters were removed outside Quorate, possibly by --force-new-cluster"
                                     .formatted(member),
                             remedy));
         }
-        return at.identity()
+        return host.identity()
                 .flatMap(DataOwner::id)
-                .flatMap(id -> new MembershipPlanner(situation).aheadOfQuorum(id, member))
+                .flatMap(id -> new MembershipPlanner(context).aheadOfQuorum(id, member))
                 .map(ahead -> new Refuse(ahead.code(), ahead.hazard(), remedy));
     }
 
-    /// Whether the list has lost the majority of those that have a vote according to the journal.
+    /// Returns whether most of the voters in the journal are missing from the member list.
     private boolean mostVotersAreGone() {
-        var known = situation.history().vigil().voters();
-        var left = known.stream().filter(id -> situation.view().member(id).isPresent()).count();
+        var known = context.history().vigil().voters();
+        var left = known.stream().filter(id -> context.view().member(id).isPresent()).count();
         return left < known.size() - left;
     }
 
     private Optional<Decision> moveLeader() {
-        if (!(situation.operation().intent() instanceof MoveLeader wanted)) {
+        if (!(context.operation().intent() instanceof MoveLeader wanted)) {
             return Optional.empty();
         }
-        var leader = situation.view().leader();
+        var leader = context.view().leader();
         if (leader.isEmpty()) {
             return Optional.of(
-                    situation.waitFor(
+                    context.waitFor(
                             "waiting for a leader",
                             PlanContext.PATIENCE,
                             new Refuse(
                                     ErrorCode.NO_LEADER,
-                                    "no member says who leads",
+                                    "cannot transfer leadership: the cluster has no known leader",
                                     "quorate cluster status -c %s"
-                                            .formatted(situation.spec().name()))));
+                                            .formatted(context.spec().name()))));
         }
         var leaderId = leader.get().member().id();
         var arrived = wanted.to().map(leaderId::equals).orElse(!leaderId.equals(wanted.from()));
         if (arrived) {
-            return Optional.of(new Converged("%s leads".formatted(leader.get().member().label())));
+            return Optional.of(
+                    new Converged("%s is the leader".formatted(leader.get().member().label())));
         }
         var target =
                 wanted.to().isPresent()
-                        ? situation.view().member(wanted.to().get()).filter(MemberView::healthy)
-                        : situation.successorOf(leader.get());
+                        ? context.view().member(wanted.to().get()).filter(MemberView::healthy)
+                        : context.successorOf(leader.get());
         if (target.isEmpty()) {
             return Optional.of(
                     new Refuse(
                             ErrorCode.NO_SUCCESSOR,
-                            "no healthy voter can take over the leadership",
-                            "quorate cluster status -c %s".formatted(situation.spec().name())));
+                            "cannot transfer leadership: no healthy voter can take over",
+                            "quorate cluster status -c %s".formatted(context.spec().name())));
         }
         return Optional.of(
-                situation
-                        .gate()
+                context.gate()
                         .pass(
                                 new PlanStep.MoveLeader(
                                         leader.get().member().id(),
                                         target.get().member().id(),
                                         target.get().member().label()),
-                                "it was asked for"));
+                                "requested by the operator"));
     }
 
     private Decision settled() {
-        var unsettled = situation.unhealthyVoters();
+        var unsettled = context.unhealthyVoters();
         if (unsettled.isEmpty()) {
-            return new Converged("%d voters serve".formatted(situation.view().voters().size()));
+            return context.allHealthy();
         }
-        var notMounted = new DegradedConditions(situation).notMounted();
+        var notMounted = new DegradedConditions(context).notMounted();
         if (notMounted.isPresent()) {
             return notMounted.get();
         }
-        var name = situation.spec().name();
-        return situation.waitFor(
-                "waiting for %s to serve".formatted(String.join(", ", unsettled)),
+        var name = context.spec().name();
+        return context.waitFor(
+                "waiting for %s to become healthy".formatted(String.join(", ", unsettled)),
                 PlanContext.PATIENCE,
                 new Refuse(
                         ErrorCode.NOT_SERVING,
-                        "after %d s these members do not serve: %s"
+                        "members are not healthy after %s: %s"
                                 .formatted(
-                                        PlanContext.PATIENCE.toSeconds(),
+                                        Text.duration(PlanContext.PATIENCE),
                                         String.join(", ", unsettled)),
-                        "read a log, or replace the member: quorate member replace %s -c %s"
+                        "quorate member logs %1$s -c %2$s\nquorate member replace %1$s -c %2$s  # if the member cannot recover"
                                 .formatted(firstUnhealthy(), name)));
     }
 
     private String firstUnhealthy() {
-        return situation.view().voters().stream()
+        return context.view().voters().stream()
                 .filter(seen -> seen.state() != State.HEALTHY)
                 .map(seen -> seen.member().label())
                 .findFirst()

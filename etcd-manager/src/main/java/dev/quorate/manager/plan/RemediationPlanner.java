@@ -1,12 +1,12 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Text;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.Data;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Decision;
-import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Proceed;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Decision.Wait;
@@ -20,36 +20,35 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// What is done unasked, in this order:
+/// Plans automatic repair, in this order:
 ///
-/// 1. start members that ended and whose data is intact; with no quorum, that is all,
-/// 2. finish what an interrupted change left: ids to write down, hosts to clear, a learner,
-/// 3. take out a voter whose data or host has been lost for longer than its grace,
-/// 4. add a member in the place of one that was taken out.
+/// 1. Restart exited members whose data is intact. Without quorum, nothing else is done.
+/// 2. Complete an interrupted change: record member IDs, clean up hosts, handle a learner.
+/// 3. Remove a voter whose data or host has been lost for longer than the grace period.
+/// 4. Add a member to replace a removed one.
 ///
-/// It never acts on doubt. What a person has stopped, paused or taken into maintenance is left
-/// alone, and so is every member whose process runs: a frozen one, or one on a slow or full disk,
-/// has lost nothing. Whatever keeps a cluster from being whole and is not acted upon is said, with
-/// what a person can do about it.
+/// Automatic repair never acts on uncertain evidence. It skips paused clusters and members that are
+/// stopped or in maintenance. It also skips running members, because a frozen process or a slow or
+/// full disk loses no data. Every problem that it does not fix is reported with a remedy.
 ///
-/// @param written how many voters the specification names; the situation has the number that a
-///   command has last applied
-record RemediationPlanner(PlanContext situation, int written) {
+/// @param written the number of voters in the spec file; the context has the number last applied by
+///   a command
+record RemediationPlanner(PlanContext context, int written) {
     PlanResult decide() {
-        var pause = situation.history().vigil().orders().pause();
+        var pause = context.history().vigil().orders().pause();
         if (pause.isPresent()) {
             return PlanResult.alone(paused(pause.get()));
         }
-        var restarts = new RestartPolicy(situation);
+        var restarts = new RestartPolicy(context);
         var start = restarts.next();
         if (start.isPresent()) {
             return PlanResult.only(start.get());
         }
-        var view = situation.view();
+        var view = context.view();
         if (!view.quorum().held() || view.membership().filter(list -> list.confirmed()).isEmpty()) {
             return withoutQuorum(restarts);
         }
-        var upkeep = new ReconcilePlanner(situation);
+        var upkeep = new ReconcilePlanner(context);
         return upkeep.latch()
                 .or(() -> upkeep.clearLeftovers(restarts::mayTouch))
                 .or(() -> careForLearner(restarts))
@@ -63,7 +62,8 @@ record RemediationPlanner(PlanContext situation, int written) {
                 });
     }
 
-    /// What is refused may stand for long, and hides nothing else that is, or that waits for it.
+    /// Reports a blocking refusal together with the other refusals and the steps that it blocks,
+    /// because it may last a long time.
     private PlanResult before(Decision first, RestartPolicy restarts) {
         if (!(first instanceof Refuse refuse)) {
             return PlanResult.only(first);
@@ -76,7 +76,7 @@ record RemediationPlanner(PlanContext situation, int written) {
                 standing.add(
                         new Refuse(
                                 refuse.code(),
-                                "until then nobody can %s: %s"
+                                "cannot %s until another problem is resolved (the step is needed because %s)"
                                         .formatted(withoutSuccessor(held.step()), held.reason()),
                                 refuse.remedy()));
             }
@@ -84,80 +84,80 @@ record RemediationPlanner(PlanContext situation, int written) {
         return new PlanResult(refuse, Optional.of(standing));
     }
 
-    /// Who would take over changes with every write, and what is said must stay as it is.
+    /// Omits the new leader's name, which can change with every write, so that the message stays
+    /// stable.
     private static String withoutSuccessor(PlanStep step) {
-        return step instanceof PlanStep.MoveLeader ? "move the leadership" : step.summary();
+        return step instanceof PlanStep.MoveLeader ? "transfer leadership" : step.summary();
     }
 
     private Decision paused(Pause pause) {
         return new Refuse(
                 ErrorCode.PAUSED,
-                "nothing is done unasked since %s paused it: %s"
-                        .formatted(pause.person(), pause.reason()),
-                "quorate cluster resume %s".formatted(situation.spec().name()));
+                "automatic repair was paused by %s: %s".formatted(pause.person(), pause.reason()),
+                "quorate cluster resume %s".formatted(context.spec().name()));
     }
 
-    /// Members that are left alone on purpose, or that do not stay up, may be all that is missing.
+    /// Explains a missing quorum, which may be caused only by stopped or crash-looping members.
     private PlanResult withoutQuorum(RestartPolicy restarts) {
         var ours =
-                situation.view().hosts().stream()
-                        .filter(at -> at.identity().map(DataOwner::ours).orElse(false))
+                context.view().hosts().stream()
+                        .filter(host -> host.identity().map(DataOwner::ours).orElse(false))
                         .toList();
-        var intact = ours.stream().filter(at -> at.data() == Data.PRESENT).count();
+        var intact = ours.stream().filter(host -> host.data() == Data.PRESENT).count();
         var concerns = restarts.concerns();
         return intact > ours.size() / 2 && !concerns.isEmpty()
                 ? PlanResult.only(concerns.getFirst())
-                : PlanResult.alone(new QuorumLossDiagnosis(situation).missing());
+                : PlanResult.alone(new QuorumLossDiagnosis(context).missing());
     }
 
     private Optional<Decision> careForLearner(RestartPolicy restarts) {
         return learnerLeftAlone(restarts).isPresent()
                 ? Optional.empty()
-                : new LearnerPlanner(situation).decide();
+                : new LearnerPlanner(context).decide();
     }
 
-    /// Why a learner waits for a person. It is a change under way all the same: there is no other
-    /// beside it.
+    /// Returns the reason why a learner is waiting for an operator. The learner still blocks other
+    /// membership changes.
     private Optional<Decision> learnerLeftAlone(RestartPolicy restarts) {
-        return situation.view().learners().stream()
+        return context.view().learners().stream()
                 .flatMap(learner -> learner.host().stream())
-                .flatMap(at -> restarts.suspension(at).stream())
+                .flatMap(host -> restarts.suspension(host).stream())
                 .findFirst();
     }
 
     private List<Decision> concerns(RestartPolicy restarts) {
-        var said = new ArrayList<Decision>(stopRolledBack(restarts));
-        // Who takes no writes is worse off than who lacks a member.
-        said.addAll(new AlarmDiagnosis(situation).concerns());
+        var decisions = new ArrayList<Decision>(stopRolledBack(restarts));
+        // Alarms come first, because rejected writes are worse than a missing member.
+        decisions.addAll(new AlarmDiagnosis(context).concerns());
         learnerLeftAlone(restarts)
                 .ifPresentOrElse(
-                        said::add, () -> said.addAll(new ReplacementPolicy(situation).decide()));
-        var acts = said.stream().anyMatch(Proceed.class::isInstance);
-        growBack().filter(next -> !acts || next instanceof Refuse).ifPresent(said::add);
-        said.addAll(restarts.concerns());
-        said.addAll(new DegradedConditions(situation).all());
-        notApplied().ifPresent(said::add);
-        return said;
+                        decisions::add,
+                        () -> decisions.addAll(new ReplacementPolicy(context).decide()));
+        var acts = decisions.stream().anyMatch(Proceed.class::isInstance);
+        growBack().filter(next -> !acts || next instanceof Refuse).ifPresent(decisions::add);
+        decisions.addAll(restarts.concerns());
+        decisions.addAll(new DegradedConditions(context).all());
+        notApplied().ifPresent(decisions::add);
+        return decisions;
     }
 
-    /// The first step there is; without any, what is to be said: first what will be over soon.
-    private Decision wholeAgain(List<Decision> said) {
-        return said.stream()
+    /// Selects the first step. If there is none, prefers an active wait, then a refusal, then an
+    /// idle wait.
+    private Decision wholeAgain(List<Decision> decisions) {
+        return decisions.stream()
                 .filter(Proceed.class::isInstance)
                 .findFirst()
-                .or(() -> said.stream().filter(RemediationPlanner::underWay).findFirst())
-                .or(() -> said.stream().filter(Refuse.class::isInstance).findFirst())
-                .or(() -> said.stream().findFirst())
-                .orElseGet(() ->
-                        new Converged(
-                                "%d voters serve".formatted(situation.view().voters().size())));
+                .or(() -> decisions.stream().filter(RemediationPlanner::underWay).findFirst())
+                .or(() -> decisions.stream().filter(Refuse.class::isInstance).findFirst())
+                .or(() -> decisions.stream().findFirst())
+                .orElseGet(context::allHealthy);
     }
 
-    /// One that runs with older data than it once had may vote twice: it is stopped, unless that
-    /// would cost the quorum, and replaced like one whose data is damaged.
+    /// Stops members that run with rolled-back data and could vote twice, unless that would lose
+    /// quorum. They are then replaced like members with corrupt data.
     private List<Decision> stopRolledBack(RestartPolicy restarts) {
-        var ailments = situation.history().vigil().ailments();
-        return situation.view().voters().stream()
+        var ailments = context.history().vigil().ailments();
+        return context.view().voters().stream()
                 .filter(seen -> RollbackDetector.remembered(seen.member().id(), ailments))
                 .filter(seen ->
                         seen.host()
@@ -169,33 +169,33 @@ record RemediationPlanner(PlanContext situation, int written) {
     }
 
     private Decision stopRolledBack(MemberView seen) {
-        var at = seen.host().orElseThrow();
+        var host = seen.host().orElseThrow();
         var member = seen.member().label();
         var decision =
-                situation
-                        .gate()
+                context.gate()
                         .pass(
-                                new StopMember(at.host().name(), PlanContext.memberOf(at)),
-                                "its data was rolled back: it has forgotten what it acknowledged");
+                                new StopMember(host.name(), PlanContext.memberOf(host)),
+                                "the member's data was rolled back, so it has lost acknowledged"
+                                        + " writes");
         return decision instanceof Refuse refuse
                 ? new Refuse(
                         ErrorCode.ROLLED_BACK,
-                        "the data of %s was rolled back, so its id must not run; and %s"
+                        "%s must not run because its data was rolled back; %s"
                                 .formatted(member, refuse.hazard()),
                         refuse.remedy())
                 : decision;
     }
 
     private Optional<Decision> notApplied() {
-        var applied = situation.spec().members();
+        var applied = context.spec().members();
         return written == applied
                 ? Optional.empty()
                 : Optional.of(
                         new Refuse(
                                 ErrorCode.NOT_APPLIED,
-                                "the specification names %d members, and %d are what a command has last asked for"
-                                        .formatted(written, applied),
-                                "quorate cluster apply -c " + situation.spec().name()));
+                                "the spec has not been applied: it lists %s, but the last applied count is %d"
+                                        .formatted(Text.count(written, "member"), applied),
+                                "quorate cluster apply -c " + context.spec().name()));
     }
 
     private static boolean underWay(Decision decision) {
@@ -203,13 +203,13 @@ record RemediationPlanner(PlanContext situation, int written) {
     }
 
     private Optional<Decision> growBack() {
-        var view = situation.view();
-        var wanted = situation.spec().members();
-        var name = situation.spec().name();
+        var view = context.view();
+        var wanted = context.spec().members();
+        var name = context.spec().name();
         if (view.voters().size() >= wanted || !view.learners().isEmpty()) {
             return Optional.empty();
         }
-        var vigil = situation.history().vigil();
+        var vigil = context.history().vigil();
         var known = vigil.voters();
         var elsewhere =
                 known.stream()
@@ -219,28 +219,27 @@ record RemediationPlanner(PlanContext situation, int written) {
         var instead =
                 view.voters().stream()
                         .filter(seen -> !known.contains(seen.member().id()))
-                        .filter(seen -> situation.history().explaining(seen.member()).isEmpty())
+                        .filter(seen -> context.history().explaining(seen.member()).isEmpty())
                         .count();
-        // Where an older journal was lost, the new one tells at least whom the daemon took out
-        // itself.
+        // Even if an older journal was lost, the current one shows which members the daemon
+        // removed.
         if (elsewhere.size() > instead || (known.isEmpty() && vigil.replacements().isEmpty())) {
             return Optional.of(
                     new Refuse(
                             ErrorCode.REMOVED_OUTSIDE,
-                            "%d voters are wanted and there are %d; %s"
+                            "%s; %s"
                                     .formatted(
-                                            wanted,
-                                            view.voters().size(),
+                                            context.voterCounts(),
                                             known.isEmpty()
-                                                    ? "no journal tells why"
-                                                    : "another hand has removed "
+                                                    ? "the journal does not show why"
+                                                    : "removed outside Quorate: "
                                                             + String.join(", ", elsewhere)),
-                            "if they are to be %d again: quorate cluster apply -c %s"
+                            "quorate cluster apply -c %2$s  # to scale back to %1$d"
                                     .formatted(wanted, name)));
         }
-        return new ReplacementPolicy(situation)
+        return new ReplacementPolicy(context)
                 .tooManyJoins()
                 .<Decision>map(refuse -> refuse)
-                .or(() -> new MembershipPlanner(situation).grow(Optional.empty()));
+                .or(() -> new MembershipPlanner(context).grow(Optional.empty()));
     }
 }

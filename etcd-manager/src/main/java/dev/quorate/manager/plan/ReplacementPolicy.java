@@ -1,6 +1,7 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Text;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.MemberView.State;
@@ -15,27 +16,28 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// Replaces members that are lost, unasked: after a grace, within a daily budget, and one at a
+/// Replaces lost members automatically: after a grace period, within a daily limit, and one at a
 /// time.
-record ReplacementPolicy(PlanContext situation) {
+record ReplacementPolicy(PlanContext context) {
     private static final Duration DAY = Duration.ofDays(1);
     private static final Duration HOUR = Duration.ofHours(1);
 
-    /// Learners that did not stay are not added without end.
+    /// The number of failed additions per hour after which no more learners are added.
     private static final int JOINS_MAX = 3;
 
-    /// For each lost voter the next step towards its replacement, or why there is none yet.
+    /// Returns the next replacement step for each lost voter, or the reason why it is not replaced
+    /// yet.
     List<Decision> decide() {
-        return situation.view().voters().stream()
+        return context.view().voters().stream()
                 .filter(seen -> kind(seen).isPresent())
                 .filter(seen ->
-                        seen.host().filter(new RestartPolicy(situation)::mayTouch).isPresent())
+                        seen.host().filter(new RestartPolicy(context)::mayTouch).isPresent())
                 .map(seen -> replace(seen, kind(seen).orElseThrow()))
                 .toList();
     }
 
-    /// Where the record is gone with the data, what is missing may be the disk on which both lie:
-    /// only a person can tell.
+    /// Classifies a lost voter. If the identity record is missing too, the disk may not be mounted,
+    /// which only an operator can determine.
     private Optional<Kind> kind(MemberView seen) {
         if (seen.state() == State.LOST || seen.state() == State.CORRUPT) {
             return seen.host().flatMap(HostView::identity).isEmpty()
@@ -43,19 +45,19 @@ record ReplacementPolicy(PlanContext situation) {
                     : Optional.of(
                             RollbackDetector.remembered(
                                             seen.member().id(),
-                                            situation.history().vigil().ailments())
+                                            context.history().vigil().ailments())
                                     ? Kind.ROLLED_BACK
                                     : Kind.DATA_LOST);
         }
         return seen.state() == State.UNKNOWN
-                        && seen.host().filter(at -> !at.reachable()).isPresent()
+                        && seen.host().filter(host -> !host.reachable()).isPresent()
                 ? Optional.of(Kind.HOST_INSPECTION_FAILED)
                 : Optional.empty();
     }
 
     private Decision replace(MemberView lost, Kind kind) {
-        var rules = situation.spec().replacement();
-        var lasting = situation.history().vigil().lasting(lost.member().id(), kind);
+        var rules = context.spec().replacement();
+        var lasting = context.history().vigil().lasting(lost.member().id(), kind);
         var grace =
                 switch (kind) {
                     case HOST_INSPECTION_FAILED -> rules.hostLost();
@@ -72,13 +74,13 @@ record ReplacementPolicy(PlanContext situation) {
             return replaceByHand(
                     lost,
                     ErrorCode.AUTO_REPLACEMENT_DISABLED,
-                    "replacement.automatic is off in the specification");
+                    "replacement.automatic is false in the spec");
         }
         if (lasting.compareTo(grace) < 0) {
             return new Wait(
-                    "%s; it is replaced when that has lasted for %d s"
-                            .formatted(what(lost), grace.toSeconds()),
-                    situation.now().plus(grace).minus(lasting),
+                    "replacing %s after a grace period of %s: %s"
+                            .formatted(lost.member().label(), Text.duration(grace), what(lost)),
+                    context.now().plus(grace).minus(lasting),
                     true);
         }
         return budgetSpent(lost)
@@ -87,20 +89,20 @@ record ReplacementPolicy(PlanContext situation) {
                 .or(this::tooManyJoins)
                 .<Decision>map(refuse -> refuse)
                 .orElseGet(() ->
-                        new MembershipPlanner(situation)
+                        new MembershipPlanner(context)
                                 .replacing(
                                         lost,
                                         Optional.empty(),
-                                        "%s for longer than %d s"
-                                                .formatted(what(lost), grace.toSeconds())));
+                                        "%s and the grace period of %s has expired"
+                                                .formatted(what(lost), Text.duration(grace))));
     }
 
     private static String what(MemberView lost) {
         var member = lost.member().label();
         return switch (lost.state()) {
-            case LOST -> "the data of %s is gone".formatted(member);
+            case LOST -> "the data of %s is missing".formatted(member);
             case CORRUPT ->
-                    "the data of %s is damaged%s"
+                    "the data of %s is corrupt%s"
                             .formatted(
                                     member,
                                     lost.host()
@@ -108,37 +110,42 @@ record ReplacementPolicy(PlanContext situation) {
                                             .map(why -> " (%s)".formatted(why.text()))
                                             .orElse(""));
             case UNKNOWN, HEALTHY, LEARNING, UNRESPONSIVE, UNSTARTED, CRASHED ->
-                    "the host of %s is out of reach".formatted(member);
+                    "the host of %s is unreachable".formatted(member);
         };
     }
 
-    /// With more voters than wanted its successor has its vote already: that is no further one.
+    /// Enforces the daily limit. With more voters than desired, the replacement has already been
+    /// promoted, so the removal does not count again.
     private Optional<Refuse> budgetSpent(MemberView lost) {
         var spent =
                 RemediationState.within(
-                        situation.history().vigil().replacements(), DAY, situation.now());
-        if (spent < situation.spec().replacement().perDayMax()
-                || situation.view().voters().size() > situation.spec().members()) {
+                        context.history().vigil().replacements(), DAY, context.now());
+        if (spent < context.spec().replacement().perDayMax()
+                || context.view().voters().size() > context.spec().members()) {
             return Optional.empty();
         }
         return Optional.of(
                 replaceByHand(
                         lost,
                         ErrorCode.REPLACEMENT_LIMIT,
-                        "%d members were replaced within a day, and replacement.maxPerDay is %d"
-                                .formatted(spent, situation.spec().replacement().perDayMax())));
+                        "%s replaced in the last 24h and replacement.maxPerDay is %d"
+                                .formatted(
+                                        Text.count(spent, "member was", "members were"),
+                                        context.spec().replacement().perDayMax())));
     }
 
-    /// A manager that sees several hosts badly may itself be the one that is cut off.
+    /// Refuses to replace an unreachable host while others are failing too, because Quorate itself
+    /// may be partitioned. Also requires a spare host.
     private Optional<Refuse> notSeenWell(MemberView lost) {
         var others =
-                situation.view().hosts().stream()
-                        .filter(at -> !at.host().peerUrl().equals(hostOf(lost).host().peerUrl()))
-                        .filter(at -> !at.reachable())
-                        .map(at -> at.host().name())
+                context.view().hosts().stream()
+                        .filter(host ->
+                                !host.host().peerUrl().equals(hostOf(lost).host().peerUrl()))
+                        .filter(host -> !host.reachable())
+                        .map(host -> host.name())
                         .toList();
         var unhealthy =
-                situation.view().voters().stream()
+                context.view().voters().stream()
                         .filter(seen -> !seen.member().id().equals(lost.member().id()))
                         .filter(seen -> !seen.healthy())
                         .map(seen -> seen.member().label())
@@ -148,13 +155,14 @@ record ReplacementPolicy(PlanContext situation) {
                     replaceByHand(
                             lost,
                             ErrorCode.POSSIBLE_PARTITION,
-                            "others are not seen well either: "
+                            "other hosts or members are failing too, which suggests a network"
+                                    + " partition: "
                                     + String.join(", ", others.isEmpty() ? unhealthy : others)));
         }
-        return situation.vacantHost().isPresent()
+        return context.vacantHost().isPresent()
                 ? Optional.empty()
                 : Optional.of(
-                        replaceByHand(lost, ErrorCode.NO_FREE_HOST, "no host is free for another"));
+                        replaceByHand(lost, ErrorCode.NO_FREE_HOST, "no spare host is available"));
     }
 
     private static HostView hostOf(MemberView lost) {
@@ -163,24 +171,23 @@ record ReplacementPolicy(PlanContext situation) {
 
     Optional<Refuse> tooManyJoins() {
         var joins =
-                RemediationState.within(
-                        situation.history().vigil().additions(), HOUR, situation.now());
+                RemediationState.within(context.history().vigil().additions(), HOUR, context.now());
         return joins < JOINS_MAX
                 ? Optional.empty()
                 : Optional.of(
                         new Refuse(
                                 ErrorCode.REPEATED_JOIN_FAILURE,
-                                "%d members were added within the hour, and the cluster is not whole"
+                                "no more members are added automatically: %d new members failed to join in the last hour"
                                         .formatted(joins),
-                                "see why: quorate cluster history %s --steps"
-                                        .formatted(situation.spec().name())));
+                                "quorate cluster history %s --steps"
+                                        .formatted(context.spec().name())));
     }
 
     private Refuse replaceByHand(MemberView lost, ErrorCode code, String why) {
         return new Refuse(
                 code,
-                "%s, and it is not replaced: %s".formatted(what(lost), why),
+                "%s, but the member is not replaced automatically: %s".formatted(what(lost), why),
                 "quorate member replace %s -c %s"
-                        .formatted(lost.member().label(), situation.spec().name()));
+                        .formatted(lost.member().label(), context.spec().name()));
     }
 }

@@ -1,6 +1,7 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Text;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.ProbeResult;
@@ -21,242 +22,243 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Starts members that ended, unasked: at once, then after ever longer pauses, then hardly at all,
-/// and after a few hours a few times a day. A member that ends each time for the same reason is
-/// shown with it, not fought over; one whose disk was full is started once there is space.
-record RestartPolicy(PlanContext situation) {
+/// Restarts exited members automatically: immediately at first, then with exponential backoff, and
+/// only a few times a day after hours of failures. A crash-looping member is reported with its
+/// cause. A member that ran out of disk space is restarted once space is available.
+record RestartPolicy(PlanContext context) {
     private static final int STARTS_MAX = 6;
     private static final Duration WINDOW = Duration.ofHours(1);
     private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
     private static final Duration PAUSE_MAX = Duration.ofMinutes(5);
 
-    /// One that ends again so soon was started in vain.
+    /// A restart counts as failed if another one follows within this time.
     private static final Duration SOON = Duration.ofMinutes(10);
 
     private static final int VAIN_MAX = 12;
     private static final Duration DAY = Duration.ofDays(1);
     private static final Duration SELDOM = Duration.ofHours(6);
 
-    /// With so much space, one that ended for want of it may stay up: etcd takes 64 MB at once for
-    /// the next part of its log (`server/storage/wal/wal.go`, SegmentSizeBytes).
+    /// The free space needed to retry after a full disk. etcd preallocates 64 MB for each WAL
+    /// segment (`server/storage/wal/wal.go`, SegmentSizeBytes).
     private static final long ROOM = 64L << 20;
 
     private static final Duration PAUSE_WITH_ROOM = Duration.ofSeconds(30);
 
-    /// The start that is due, if there is one.
+    /// Returns the restart that is due, if any.
     Optional<Decision> next() {
         return ended().stream()
                 .filter(this::mayTouch)
-                .filter(at -> !exhausted(at) && !situation.now().isBefore(dueAt(at)))
+                .filter(host -> !exhausted(host) && !context.now().isBefore(dueAt(host)))
                 .findFirst()
-                .map(at ->
-                        situation
-                                .gate()
+                .map(host ->
+                        context.gate()
                                 .pass(
                                         new StartMember(
-                                                at.host().name(),
-                                                PlanContext.memberOf(at),
+                                                host.name(),
+                                                PlanContext.memberOf(host),
                                                 new StartMode.Resume()),
-                                        "its process ended and its data is intact"));
+                                        "the process exited and its data is intact"));
     }
 
-    /// What is to be said of members that ended and are not started now.
+    /// Reports the members that are down and are not restarted now.
     List<Decision> concerns() {
         var concerns = new ArrayList<Decision>();
-        for (var at : situation.view().hosts()) {
+        for (var host : context.view().hosts()) {
             var carries =
-                    at.identity().map(DataOwner::ours).orElse(false)
-                            || situation.memberAt(at).isPresent();
+                    host.identity().map(DataOwner::ours).orElse(false)
+                            || context.memberAt(host).isPresent();
             if (carries
-                    && !serves(at)
-                    && !situation.abandoned(at)
-                    && (at.running() || !situation.livesElsewhere(at))) {
-                suspension(at).ifPresent(concerns::add);
+                    && !serves(host)
+                    && !context.abandoned(host)
+                    && (host.running() || !context.livesElsewhere(host))) {
+                suspension(host).ifPresent(concerns::add);
             }
         }
-        for (var at : ended()) {
-            if (mayTouch(at)) {
-                concerns.add(exhausted(at) ? crashLoop(at) : pausing(at));
+        for (var host : ended()) {
+            if (mayTouch(host)) {
+                concerns.add(exhausted(host) ? crashLoop(host) : pausing(host));
             }
         }
         return concerns;
     }
 
-    /// Whether no person has told to leave the member of this host alone.
-    boolean mayTouch(HostView at) {
-        return suspension(at).isEmpty();
+    /// Returns whether automatic repair may act on this host's member.
+    boolean mayTouch(HostView host) {
+        return suspension(host).isEmpty();
     }
 
-    /// Why the member of this host is left alone. A person means the member: the specification may
-    /// call its host otherwise by now.
-    Optional<Decision> suspension(HostView at) {
-        var vigil = situation.history().vigil();
+    /// Returns the reason why automatic repair is suspended for this host's member. Suspensions
+    /// follow the member, even if its host was renamed in the spec.
+    Optional<Decision> suspension(HostView host) {
+        var vigil = context.history().vigil();
         var order =
                 vigil.orders().maintenance().entrySet().stream()
-                        .filter(each -> each.getValue().holds(situation.now()))
+                        .filter(each -> each.getValue().holds(context.now()))
                         .filter(each ->
                                 hostOf(each.getValue().member())
                                         .orElse(each.getKey())
-                                        .equals(at.host().name()))
+                                        .equals(host.name()))
                         .map(Map.Entry::getValue)
                         .findFirst();
         if (order.isPresent()) {
             return Optional.of(
                     new Wait(
-                            "%s is in maintenance by %s until %s"
+                            "%s is in maintenance until %s (set by %s)"
                                     .formatted(
                                             order.get().member(),
-                                            order.get().person(),
-                                            order.get().until()),
+                                            Text.time(order.get().until()),
+                                            order.get().person()),
                             order.get().until(),
                             true));
         }
-        return vigil.stopped().contains(named(at)) && !at.running()
-                ? Optional.of(stopped(at))
+        return vigil.stopped().contains(named(host)) && !host.running()
+                ? Optional.of(stopped(host))
                 : Optional.empty();
     }
 
     private Optional<String> hostOf(String member) {
-        return situation.view().hosts().stream()
-                .filter(at -> named(at).equals(member))
-                .map(at -> at.host().name())
+        return context.view().hosts().stream()
+                .filter(host -> named(host).equals(member))
+                .map(host -> host.name())
                 .findFirst();
     }
 
-    /// The member of a host, also of one that is out of reach.
-    private String named(HostView at) {
-        return at.identity()
+    /// Returns the name of the host's member, even if the host is unreachable.
+    private String named(HostView host) {
+        return host.identity()
                 .map(DataOwner::member)
-                .or(() -> situation.memberAt(at).map(seen -> seen.member().name()))
+                .or(() -> context.memberAt(host).map(seen -> seen.member().name()))
                 .orElse("");
     }
 
-    /// What has been lost since cannot be started any more.
-    private Refuse stopped(HostView at) {
-        var seen = situation.memberAt(at);
-        var member = seen.map(known -> known.member().label()).orElse(PlanContext.memberOf(at));
-        var start = "quorate member start %s -c %s".formatted(member, situation.spec().name());
-        var replace = "quorate member replace %s -c %s".formatted(member, situation.spec().name());
-        var what = member + " was stopped by a command";
-        if (!at.reachable()) {
+    /// Reports a member that an operator stopped. If its data has been lost since, it must be
+    /// replaced.
+    private Refuse stopped(HostView host) {
+        var seen = context.memberAt(host);
+        var member = seen.map(known -> known.member().label()).orElse(PlanContext.memberOf(host));
+        var start = "quorate member start %s -c %s".formatted(member, context.spec().name());
+        var replace = "quorate member replace %s -c %s".formatted(member, context.spec().name());
+        var what = member + " was stopped by an operator";
+        if (!host.reachable()) {
             return new Refuse(
                     ErrorCode.STOPPED,
-                    what + ", and its host is out of reach",
-                    "%s; if its host is lost: %s".formatted(start, replace));
+                    what + ", and its host is unreachable",
+                    "%s\n%s  # if the host is lost".formatted(start, replace));
         }
         return seen.filter(known -> !known.mayServeAgain()).isPresent()
                 ? new Refuse(
-                        ErrorCode.STOPPED, what + ", and its data has been lost since", replace)
+                        ErrorCode.STOPPED, what + ", and its data has since been lost", replace)
                 : new Refuse(ErrorCode.STOPPED, what, start);
     }
 
-    private static boolean serves(HostView at) {
-        return at.answered().filter(said -> said.linearizable() || said.learner()).isPresent();
+    private static boolean serves(HostView host) {
+        return host.answered()
+                .filter(status -> status.linearizable() || status.learner())
+                .isPresent();
     }
 
-    /// Learners are another rule's: one that does not stay up is taken back.
+    /// Lists the hosts whose members have exited. While there is quorum, [LearnerPlanner] handles
+    /// learners.
     private List<HostView> ended() {
-        var quorum = situation.view().quorum().held();
-        return situation.view().hosts().stream()
-                .filter(situation::startable)
+        var quorum = context.view().quorum().held();
+        return context.view().hosts().stream()
+                .filter(context::startable)
                 .filter(ReconcilePlanner::joinedOrStarted)
-                .filter(at ->
+                .filter(host ->
                         !quorum
-                                || situation
-                                        .memberAt(at)
+                                || context.memberAt(host)
                                         .filter(seen -> seen.member().learner())
                                         .isEmpty())
                 .toList();
     }
 
-    private List<Instant> starts(HostView at) {
-        return situation.history().vigil().restarts().getOrDefault(at.host().name(), List.of());
+    private List<Instant> starts(HostView host) {
+        return context.history().vigil().restarts().getOrDefault(host.name(), List.of());
     }
 
-    private long recent(HostView at) {
-        return RemediationState.within(starts(at), WINDOW, situation.now());
+    private long recent(HostView host) {
+        return RemediationState.within(starts(host), WINDOW, context.now());
     }
 
-    private boolean exhausted(HostView at) {
-        var patience = hasRoomAgain(at) ? 2L : 1L;
-        return recent(at) >= STARTS_MAX * patience
-                || (inVain(at) >= VAIN_MAX * patience
-                        && situation.now().isBefore(starts(at).getLast().plus(SELDOM)));
+    private boolean exhausted(HostView host) {
+        var patience = hasRoomAgain(host) ? 2L : 1L;
+        return recent(host) >= STARTS_MAX * patience
+                || (inVain(host) >= VAIN_MAX * patience
+                        && context.now().isBefore(starts(host).getLast().plus(SELDOM)));
     }
 
-    /// How many starts of the last day were followed by another at once.
-    private long inVain(HostView at) {
-        var starts = starts(at);
+    /// Counts the restarts in the last day that were soon followed by another.
+    private long inVain(HostView host) {
+        var starts = starts(host);
         return IntStream.range(1, starts.size())
-                .filter(i -> starts.get(i - 1).isAfter(situation.now().minus(DAY)))
+                .filter(i -> starts.get(i - 1).isAfter(context.now().minus(DAY)))
                 .filter(i -> starts.get(i).isBefore(starts.get(i - 1).plus(SOON)))
                 .count();
     }
 
-    private static boolean hasRoomAgain(HostView at) {
-        return at.signs().freeBytes().orElse(0) >= ROOM;
+    private static boolean hasRoomAgain(HostView host) {
+        return host.signs().freeBytes().orElse(0) >= ROOM;
     }
 
-    private Instant dueAt(HostView at) {
-        var recent = recent(at);
+    private Instant dueAt(HostView host) {
+        var recent = recent(host);
         if (recent == 0) {
-            return situation.now();
+            return context.now();
         }
         var pause = FIRST_PAUSE.multipliedBy(1L << (recent - 1));
-        var longest = hasRoomAgain(at) ? PAUSE_WITH_ROOM : PAUSE_MAX;
-        return starts(at).getLast().plus(pause.compareTo(longest) > 0 ? longest : pause);
+        var longest = hasRoomAgain(host) ? PAUSE_WITH_ROOM : PAUSE_MAX;
+        return starts(host).getLast().plus(pause.compareTo(longest) > 0 ? longest : pause);
     }
 
-    private Wait pausing(HostView at) {
+    private Wait pausing(HostView host) {
         return new Wait(
-                "%s ended again%s; it is started after a pause that doubles each time"
-                        .formatted(PlanContext.memberOf(at), because(at)),
-                dueAt(at),
+                "restarting %s after a backoff: it exited again%s"
+                        .formatted(PlanContext.memberOf(host), because(host)),
+                dueAt(host),
                 true);
     }
 
-    private Refuse crashLoop(HostView at) {
-        var member = PlanContext.memberOf(at);
-        var name = situation.spec().name();
-        var why = because(at);
+    private Refuse crashLoop(HostView host) {
+        var member = PlanContext.memberOf(host);
+        var name = context.spec().name();
+        var why = because(host);
         return new Refuse(
                 ErrorCode.CRASH_LOOP,
-                "%s was started again and again and ended each time%s"
+                "%s is crash-looping%s"
                         .formatted(
                                 member,
                                 why.isEmpty()
-                                        ? "; its log names no cause, as after kill -9 or for want"
-                                                + " of memory: see dmesg"
+                                        ? ": its log shows no cause; check dmesg for an"
+                                                + " out-of-memory kill or kill -9"
                                         : why),
-                space(at).isPresent()
-                        ? ("make space, and it is started; what was set aside takes some: quorate"
-                               + " member quarantine list -c %2$s; or now: quorate member start"
-                               + " %1$s -c %2$s")
+                space(host).isPresent()
+                        ? "free disk space; the daemon then restarts the member\nquorate member quarantine list -c %2$s  # quarantined data uses space\nquorate member start %1$s -c %2$s  # to start it immediately"
                                 .formatted(member, name)
-                        : ("read its log: quorate member logs %1$s -c %2$s; when the cause is gone:"
-                                        + " quorate member start %1$s -c %2$s")
+                        : "quorate member logs %1$s -c %2$s\nquorate member start %1$s -c %2$s  # after fixing the cause"
                                 .formatted(member, name));
     }
 
-    private static String because(HostView at) {
+    private static String because(HostView host) {
         var why =
                 Stream.of(
-                                at.trouble().map(HostView.Trouble::text),
-                                space(at),
-                                at.stranger().map(ProbeResult.ForeignCluster::told))
+                                host.trouble().map(HostView.Trouble::text),
+                                space(host),
+                                host.stranger().map(ProbeResult.ForeignCluster::told))
                         .flatMap(Optional::stream)
                         .collect(Collectors.joining("; "));
         return why.isEmpty() ? "" : ": " + why;
     }
 
-    /// What is missing; in powers of two, since what is said must not change with every look.
-    private static Optional<String> space(HostView at) {
-        var free = at.signs().freeBytes();
-        if (free.isEmpty() || hasRoomAgain(at)) {
+    /// Describes low disk space, rounded up to a power of two so that the message stays stable
+    /// between polls.
+    private static Optional<String> space(HostView host) {
+        var free = host.signs().freeBytes();
+        if (free.isEmpty() || hasRoomAgain(host)) {
             return Optional.empty();
         }
         var mebibytes = Math.max(1, 2 * Long.highestOneBit(free.getAsLong() >> 20));
         return Optional.of(
-                "less than %d MiB are free in %s".formatted(mebibytes, at.host().dataDir()));
+                "less than %s free in %s"
+                        .formatted(Text.size(mebibytes << 20), host.host().dataDir()));
     }
 }

@@ -8,13 +8,14 @@ import dev.quorate.manager.plan.model.Intent;
 
 import java.util.Optional;
 
-/// A cluster that runs twice, each time with a quorum: somebody has forced a new one on the data of
-/// a member, and the others went on. Clients have written to both, so no rule can choose.
-record SplitBrainCheck(PlanContext situation) {
-    /// Why nothing is done; empty when there is one cluster, or a person has chosen whom to end.
+/// Refuses to act on a cluster that has split into two, each with its own quorum. This happens when
+/// one member is started with `--force-new-cluster` while the others keep running. Clients may have
+/// written to both, so only an operator can choose.
+record SplitBrainCheck(PlanContext context) {
+    /// Returns the refusal, or empty if there is no split or the operator has chosen which members
+    /// to stop.
     Optional<Decision> refusal() {
-        return situation
-                .view()
+        return context.view()
                 .membership()
                 .map(Membership::split)
                 .filter(told -> !told.isEmpty() && !chosen())
@@ -22,7 +23,7 @@ record SplitBrainCheck(PlanContext situation) {
     }
 
     private boolean chosen() {
-        return switch (situation.operation().intent()) {
+        return switch (context.operation().intent()) {
             case Intent.Stop stop -> stop.accepted();
             case Intent.Start _, Intent.Destroy _ -> true;
             case Intent.Create _,
@@ -38,13 +39,13 @@ record SplitBrainCheck(PlanContext situation) {
         };
     }
 
-    /// @param told who contradicts whom
+    /// @param told the conflicting member lists
     private Refuse refusal(String told) {
         return new Refuse(
                 ErrorCode.SPLIT_BRAIN,
-                "the cluster runs twice, each time with a quorum: %s; each may have writes that the other lacks, so nothing is done"
+                "split brain: two clusters each have a quorum and may have writes that the other lacks (%s)"
                         .formatted(told),
-                "find out which one is to stay, then stop each member of the other: quorate member stop MEMBER -c %1$s --override quorum-margin --reason split; and replace it: quorate member replace MEMBER -c %1$s"
-                        .formatted(situation.spec().name()));
+                "decide which cluster to keep, then run for each member of the other:\nquorate member stop MEMBER -c %1$s --override quorum-margin --reason split\nquorate member replace MEMBER -c %1$s"
+                        .formatted(context.spec().name()));
     }
 }

@@ -33,8 +33,8 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/// What a view becomes when a step does what it is meant to do. For showing plans, not for
-/// deciding: a decision is only ever made on what was observed.
+/// Predicts the view after a successful step. It is used only for previews; real decisions are
+/// always based on observation.
 public final class StepSimulator {
     private static final long PROJECTED_CLUSTER = 0x9071_0000L;
     private static final long PROJECTED_LEARNER = 0x1ea7_0000L;
@@ -48,9 +48,9 @@ public final class StepSimulator {
                     onHost(
                             view,
                             permit.host(),
-                            at ->
+                            host ->
                                     withIdentity(
-                                            at,
+                                            host,
                                             identity(
                                                     permit.incarnation(),
                                                     permit.member(),
@@ -60,26 +60,29 @@ public final class StepSimulator {
                     onHost(
                             view,
                             permit.host(),
-                            at ->
+                            host ->
                                     withIdentity(
-                                            at,
+                                            host,
                                             identity(
                                                     permit.incarnation(),
                                                     permit.member(),
                                                     Optional.empty(),
                                                     Stage.PLACED)));
             case InstallRestoredData place ->
-                    onHost(view, place.host(), at -> withData(at, at.identity(), Data.PRESENT));
-            case StartMember start -> onHost(view, start.host(), at -> started(at, view.at()));
+                    onHost(
+                            view,
+                            place.host(),
+                            host -> withData(host, host.identity(), Data.PRESENT));
+            case StartMember start -> onHost(view, start.host(), host -> started(host, view.at()));
             case RecordMemberId latch ->
                     onHost(
                             view,
                             latch.host(),
-                            at ->
+                            host ->
                                     withIdentity(
-                                            at,
+                                            host,
                                             identity(
-                                                    at.identity()
+                                                    host.identity()
                                                             .map(DataOwner::incarnation)
                                                             .orElse(""),
                                                     latch.member(),
@@ -87,7 +90,7 @@ public final class StepSimulator {
                                                     Stage.JOINED)));
             case StopMember stop -> onHost(view, stop.host(), StepSimulator::stopped);
             case QuarantineData aside ->
-                    onHost(view, aside.host(), at -> withData(at, Optional.empty(), Data.NONE));
+                    onHost(view, aside.host(), host -> withData(host, Optional.empty(), Data.NONE));
             case AddLearner add -> withLearner(view, add);
             case PromoteLearner promote ->
                     withMembers(
@@ -103,11 +106,12 @@ public final class StepSimulator {
                                     member.id().equals(remove.id())
                                             ? Optional.empty()
                                             : Optional.of(member));
-            case MoveLeader move -> onAllAnswers(view, said -> ledBy(said, move.to()));
+            case MoveLeader move -> onAllAnswers(view, status -> ledBy(status, move.to()));
         };
     }
 
-    /// Every process that runs on its own data serves, and learners have caught up.
+    /// Returns the view after all running members with data have become healthy and all learners
+    /// have caught up.
     public static ClusterView settled(ClusterView view) {
         var list =
                 view.membership().map(Membership::confirmed).orElse(false)
@@ -122,11 +126,12 @@ public final class StepSimulator {
                 view.leader()
                         .map(seen -> seen.member().id())
                         .or(() -> list.get().voters().stream().map(Member::id).findFirst());
-        var hosts = view.hosts().stream().map(at -> answering(at, named, leader, index)).toList();
+        var hosts =
+                view.hosts().stream().map(host -> answering(host, named, leader, index)).toList();
         return new ClusterView(view.at(), Optional.of(named), hosts);
     }
 
-    /// A member publishes its name when it starts.
+    /// Fills in the names that running members publish at startup.
     private static Membership withNames(ClusterView view, Membership list) {
         return new Membership(
                 list.clusterId(),
@@ -139,8 +144,8 @@ public final class StepSimulator {
         var name =
                 view.hosts().stream()
                         .filter(HostView::running)
-                        .filter(at -> member.peerUrls().contains(at.host().peerUrl()))
-                        .flatMap(at -> at.identity().stream())
+                        .filter(host -> member.peerUrls().contains(host.host().peerUrl()))
+                        .flatMap(host -> host.identity().stream())
                         .map(DataOwner::member)
                         .findFirst();
         return member.name().isEmpty() && name.isPresent()
@@ -155,16 +160,16 @@ public final class StepSimulator {
 
     private static Optional<Membership> founded(ClusterView view) {
         var members = new ArrayList<Member>();
-        for (var at : view.hosts()) {
-            if (at.running() && at.identity().isPresent()) {
+        for (var host : view.hosts()) {
+            if (host.running() && host.identity().isPresent()) {
                 members.add(
                         new Member(
-                                at.identity()
+                                host.identity()
                                         .flatMap(DataOwner::id)
                                         .orElse(new MemberId(PROJECTED_CLUSTER + members.size())),
-                                at.identity().get().member(),
-                                List.of(at.host().peerUrl()),
-                                List.of(at.host().clientUrl()),
+                                host.identity().get().member(),
+                                List.of(host.host().peerUrl()),
+                                List.of(host.host().clientUrl()),
                                 false));
             }
         }
@@ -174,15 +179,15 @@ public final class StepSimulator {
     }
 
     private static HostView answering(
-            HostView at, Membership list, Optional<MemberId> leader, long index) {
+            HostView host, Membership list, Optional<MemberId> leader, long index) {
         var member =
                 list.members().stream()
-                        .filter(candidate -> candidate.peerUrls().contains(at.host().peerUrl()))
+                        .filter(candidate -> candidate.peerUrls().contains(host.host().peerUrl()))
                         .findFirst();
-        if (member.isEmpty() || !at.running() || at.data() != Data.PRESENT) {
-            return at;
+        if (member.isEmpty() || !host.running() || host.data() != Data.PRESENT) {
+            return host;
         }
-        var said =
+        var status =
                 new Answered(
                         member.get().id(),
                         list.clusterId(),
@@ -201,13 +206,13 @@ public final class StepSimulator {
                         List.of(),
                         List.of());
         return new HostView(
-                at.host(),
-                at.reachable(),
-                at.identity(),
-                at.runningSince(),
-                at.data(),
+                host.host(),
+                host.reachable(),
+                host.identity(),
+                host.runningSince(),
+                host.data(),
                 Optional.empty(),
-                said);
+                status);
     }
 
     private static ClusterView withLearner(ClusterView view, AddLearner add) {
@@ -226,8 +231,8 @@ public final class StepSimulator {
                 .orElse(view);
     }
 
-    /// Whether an id is one that stands here for what etcd has yet to choose. Its own ids are
-    /// hashes of 64 bits, which do not come out that small.
+    /// Returns whether an ID is a placeholder. etcd's IDs are 64-bit hashes and are practically
+    /// never this small.
     static boolean projected(MemberId id) {
         return Stream.of(PROJECTED_CLUSTER, PROJECTED_LEARNER)
                 .anyMatch(first -> id.value() >= first && id.value() < first + PROJECTED_COUNT);
@@ -264,7 +269,7 @@ public final class StepSimulator {
                 view.hosts());
     }
 
-    /// A member that was removed reads through no quorum any more.
+    /// Marks a removed member as not responding.
     private static ClusterView silenced(ClusterView view, MemberId removed) {
         return view.member(removed)
                 .flatMap(MemberView::host)
@@ -272,7 +277,7 @@ public final class StepSimulator {
                         onHost(
                                 view,
                                 gone.host().name(),
-                                at -> withAnswer(at, new NoResponse("removed"))))
+                                host -> withAnswer(host, new NoResponse("removed"))))
                 .orElse(view);
     }
 
@@ -282,12 +287,12 @@ public final class StepSimulator {
     }
 
     private static ClusterView onHost(
-            ClusterView view, String host, UnaryOperator<HostView> change) {
+            ClusterView view, String hostName, UnaryOperator<HostView> change) {
         return new ClusterView(
                 view.at(),
                 view.membership(),
                 view.hosts().stream()
-                        .map(at -> at.host().name().equals(host) ? change.apply(at) : at)
+                        .map(host -> host.name().equals(hostName) ? change.apply(host) : host)
                         .toList());
     }
 
@@ -296,31 +301,31 @@ public final class StepSimulator {
                 view.at(),
                 view.membership(),
                 view.hosts().stream()
-                        .map(at ->
-                                at.answered()
-                                        .map(said -> withAnswer(at, change.apply(said)))
-                                        .orElse(at))
+                        .map(host ->
+                                host.answered()
+                                        .map(status -> withAnswer(host, change.apply(status)))
+                                        .orElse(host))
                         .toList());
     }
 
-    private static Answered ledBy(Answered said, MemberId leader) {
+    private static Answered ledBy(Answered status, MemberId leader) {
         return new Answered(
-                said.member(),
-                said.clusterId(),
+                status.member(),
+                status.clusterId(),
                 Optional.of(leader),
-                said.learner(),
-                said.raftTerm(),
-                said.raftIndex(),
-                said.appliedIndex(),
-                said.revision(),
-                said.version(),
-                said.storageVersion(),
-                said.dbSize(),
-                said.dbSizeInUse(),
-                said.linearizable(),
-                said.serializable(),
-                said.alarms(),
-                said.errors());
+                status.learner(),
+                status.raftTerm(),
+                status.raftIndex(),
+                status.appliedIndex(),
+                status.revision(),
+                status.version(),
+                status.storageVersion(),
+                status.dbSize(),
+                status.dbSizeInUse(),
+                status.linearizable(),
+                status.serializable(),
+                status.alarms(),
+                status.errors());
     }
 
     private static DataOwner identity(
@@ -328,62 +333,62 @@ public final class StepSimulator {
         return new DataOwner(true, "member " + member, incarnation, member, id, stage);
     }
 
-    private static HostView started(HostView at, Instant when) {
+    private static HostView started(HostView host, Instant when) {
         var identity =
-                at.identity()
-                        .map(who ->
-                                who.stage() == Stage.JOINED
-                                        ? who
+                host.identity()
+                        .map(record ->
+                                record.stage() == Stage.JOINED
+                                        ? record
                                         : identity(
-                                                who.incarnation(),
-                                                who.member(),
-                                                who.id(),
+                                                record.incarnation(),
+                                                record.member(),
+                                                record.id(),
                                                 Stage.STARTED));
         return new HostView(
-                at.host(),
-                at.reachable(),
+                host.host(),
+                host.reachable(),
                 identity,
                 Optional.of(when),
                 Data.PRESENT,
                 Optional.empty(),
-                at.answer());
+                host.answer());
     }
 
-    private static HostView stopped(HostView at) {
+    private static HostView stopped(HostView host) {
         return new HostView(
-                at.host(),
-                at.reachable(),
-                at.identity(),
+                host.host(),
+                host.reachable(),
+                host.identity(),
                 Optional.empty(),
-                at.data(),
+                host.data(),
                 Optional.empty(),
                 new NoResponse("stopped"));
     }
 
-    private static HostView withIdentity(HostView at, DataOwner identity) {
-        return withData(at, Optional.of(identity), at.data());
+    private static HostView withIdentity(HostView host, DataOwner identity) {
+        return withData(host, Optional.of(identity), host.data());
     }
 
-    private static HostView withData(HostView at, Optional<DataOwner> identity, Data data) {
+    private static HostView withData(HostView host, Optional<DataOwner> identity, Data data) {
         return new HostView(
-                at.host(),
-                at.reachable(),
+                host.host(),
+                host.reachable(),
                 identity,
-                at.runningSince(),
+                host.runningSince(),
                 data,
                 Optional.empty(),
-                at.answer());
+                host.answer());
     }
 
-    private static HostView withAnswer(HostView at, ProbeResult answer) {
+    private static HostView withAnswer(HostView host, ProbeResult answer) {
         return new HostView(
-                at.host(),
-                at.reachable(),
-                at.identity(),
-                at.runningSince(),
-                at.data(),
-                at.trouble(),
+                host.host(),
+                host.reachable(),
+                host.identity(),
+                host.runningSince(),
+                host.data(),
+                host.trouble(),
                 answer,
-                at.signs());
+                host.signs());
     }
 }

@@ -8,38 +8,37 @@ import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.PlanStep.QuarantineData;
 import dev.quorate.manager.plan.model.PlanStep.StopMember;
 
-/// Ends a cluster: stops its members, then sets their data aside. The quorum is given up on
-/// purpose, which is why this asks for the cluster's name.
-record TeardownPlanner(PlanContext situation) {
+/// Destroys a cluster by stopping its members and then quarantining their data. It gives up quorum
+/// on purpose, so the command asks for the cluster's name as confirmation.
+record TeardownPlanner(PlanContext context) {
     Decision decide() {
-        for (var at : situation.view().hosts()) {
-            if (!at.reachable()) {
-                return situation.unseen(at, "a member may still run there");
+        for (var host : context.view().hosts()) {
+            if (!host.reachable()) {
+                return context.unseen(host, "cannot confirm that no member is running on host %s");
             }
-            if (at.running() && owned(at)) {
-                return situation
-                        .gate()
+            if (host.running() && owned(host)) {
+                return context.gate()
                         .passUnguarded(
-                                new StopMember(at.host().name(), PlanContext.memberOf(at)),
-                                "the cluster is being ended");
+                                new StopMember(host.name(), PlanContext.memberOf(host)),
+                                "the cluster is being destroyed");
             }
         }
-        for (var at : situation.view().hosts()) {
-            if (owned(at)) {
-                return situation
-                        .gate()
+        for (var host : context.view().hosts()) {
+            if (owned(host)) {
+                return context.gate()
                         .passUnguarded(
                                 new QuarantineData(
-                                        at.host().name(), PlanContext.memberOf(at), "destroyed"),
-                                at.data() == Data.NONE
-                                        ? "its record is no longer needed"
-                                        : "nothing is deleted");
+                                        host.name(), PlanContext.memberOf(host), "destroyed"),
+                                host.data() == Data.NONE
+                                        ? "the identity record is no longer needed"
+                                        : "the cluster is being destroyed; the data is not"
+                                                + " deleted");
             }
         }
-        return new Converged("no member runs, and all data is set aside");
+        return new Converged("all members stopped and their data quarantined");
     }
 
-    private static boolean owned(HostView at) {
-        return at.identity().map(DataOwner::ours).orElse(false);
+    private static boolean owned(HostView host) {
+        return host.identity().map(DataOwner::ours).orElse(false);
     }
 }

@@ -1,4 +1,4 @@
-/// From what is wanted and what is seen to the next step; pure.
+/// Decides the next step from the desired and the observed state, without side effects.
 @NullMarked
 package dev.quorate.manager.plan;
 

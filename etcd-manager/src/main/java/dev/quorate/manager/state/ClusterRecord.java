@@ -2,14 +2,12 @@ package dev.quorate.manager.state;
 
 import java.time.Instant;
 
-/// What the manager knows of a cluster beside its specification.
+/// A cluster's identity and lifecycle state, stored next to its spec.
 ///
-/// @param uid the cluster's identity, never used again
-/// @param incarnation the create or restore that its members go back to
-/// @param createdAt when it was asked for
-/// @param state where it is in its life
-/// @param origin where its data came from: empty for a new cluster, else the backup that was
-///   restored
+/// @param uid a unique ID that is never reused
+/// @param incarnation identifies the create or restore that the members descend from
+/// @param createdAt the time of the request
+/// @param origin the backup that was restored; empty for a new cluster
 public record ClusterRecord(
         int format,
         String name,
@@ -20,12 +18,12 @@ public record ClusterRecord(
         String origin) {
     public static final int FORMAT = 1;
 
-    /// The states of a cluster's life, in their order.
+    /// The lifecycle states, in order.
     public enum State {
-        /// Asked for, its members not all latched yet.
+        /// The cluster is registered, but not all member IDs are recorded yet.
         BOOTSTRAPPING,
         ACTIVE,
-        /// Its members are being stopped and their data set aside.
+        /// The members are being stopped and their data quarantined.
         DESTROYING,
         DESTROYED
     }

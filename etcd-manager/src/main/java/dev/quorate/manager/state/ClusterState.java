@@ -3,17 +3,14 @@ package dev.quorate.manager.state;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.value.MemberId;
-import dev.quorate.manager.state.file.EventLog;
 
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// What the manager has written of one cluster, and writes. What a method has written is durable
-/// when it returns.
+/// The persistent state of one cluster. Every write is durable when the method returns.
 public interface ClusterState {
-    /// The cluster's name.
     String name();
 
     ClusterRecord record() throws IOException;
@@ -24,27 +21,27 @@ public interface ClusterState {
 
     LockManager locks() throws IOException;
 
-    /// The highest applied index ever seen of each member.
+    /// Returns the highest applied index observed for each member.
     Map<MemberId, Long> appliedIndexes() throws IOException;
 
     void writeAppliedIndexes(Map<MemberId, Long> indexes) throws IOException;
 
-    /// What persons have told the daemon to leave alone.
+    /// Returns the pause and maintenance settings.
     Suspensions orders() throws IOException;
 
-    /// What members suffer from, and for how long somebody has watched it.
+    /// Returns the conditions of unhealthy members.
     Map<MemberId, MemberCondition> ailments() throws IOException;
 
     void writeAilments(Map<MemberId, MemberCondition> ailments) throws IOException;
 
-    /// What was last decided, for whoever asks.
+    /// Returns the daemon's last decision.
     Optional<ReconcileStatus> watchNote() throws IOException;
 
     void write(ReconcileStatus note) throws IOException;
 
-    /// Adds to the decisions that changed nothing.
-    void enter(EventLog.Entry entry) throws IOException;
+    /// Appends an event to the event log.
+    void enter(ClusterEvent entry) throws IOException;
 
-    /// Waits and refusals among them that nothing has ended.
-    List<EventLog.Entry> lasting() throws IOException;
+    /// Returns the waits and refusals in the event log that have not ended.
+    List<ClusterEvent> lasting() throws IOException;
 }

@@ -17,41 +17,42 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// The operations of one cluster. An entry is durable before the effect that it announces.
+/// The write-ahead journal of a cluster's operations. Each entry is durable before the step that it
+/// announces takes effect.
 public record Journal(JournalStorage pages) {
     private static final String KIND = "kind";
-    private static final String PERSON = "person";
+    private static final String PERSON = "user";
     private static final DateTimeFormatter STAMP =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss.SSS'Z'", Locale.ROOT)
                     .withZone(ZoneOffset.UTC);
 
-    /// Where entries are kept.
+    /// Stores journal entries.
     public interface JournalStorage {
-        /// All operations, oldest first.
+        /// Returns all operations, oldest first.
         List<Operation> operations() throws IOException;
 
-        /// Differs whenever an entry was added.
+        /// Returns a value that changes whenever an entry is added.
         String stamp() throws IOException;
 
         /// Returns once the entry is durable.
         void append(String operation, JournalEntry entry) throws IOException;
 
-        /// Drops what an interrupted append has left of an entry.
+        /// Truncates a partial entry left by an interrupted append.
         void mend(String operation) throws IOException;
     }
 
-    /// An operation with everything that its journal says.
+    /// An operation and its journal entries.
     public record Operation(String id, List<JournalEntry> entries) {
         public Operation {
             entries = List.copyOf(entries);
         }
 
-        /// What was asked; only for a planned operation.
+        /// Returns the request. Only planned operations have one.
         public Intent intent() {
             return entries.getFirst().intent().orElseThrow();
         }
 
-        /// Whether a plan decides its steps, so that it can be gone on with.
+        /// Returns whether the planner decides the steps, which makes the operation resumable.
         public boolean planned() {
             return entries.getFirst().intent().isPresent();
         }
@@ -64,28 +65,27 @@ public record Journal(JournalStorage pages) {
             return end().type() == JournalEntry.Type.CLOSED;
         }
 
-        /// Whether all that was asked for was so in the end.
+        /// Returns whether the operation reached the requested state.
         public boolean fulfilled() {
             return closed() && !end().voters().isEmpty();
         }
 
-        /// The last line of the last holder: a process that was suspended while it wrote, and was
-        /// overtaken, neither opens again what its successor has closed, nor closes what that is in
-        /// the middle of.
+        /// Returns the last entry of the latest lock holder. A suspended process that lost the lock
+        /// can neither reopen nor close the operation with a late write.
         private JournalEntry end() {
             var last = entries.getLast();
             var decisive =
                     entries.stream()
                             .reduce((before, next) -> next.epoch() < before.epoch() ? before : next)
                             .orElseThrow();
-            // Epochs begin anew where the records of who may act were lost. Who writes late does
-            // not know the numbers that its successor has given since.
+            // Epochs restart if the lock files are lost. A late writer does not know its
+            // successor's sequence numbers.
             return last.type() == JournalEntry.Type.CLOSED && last.seq() > decisive.seq()
                     ? last
                     : decisive;
         }
 
-        /// The kind of operation, such as `replace`.
+        /// Returns the kind of operation, such as `replace`.
         public String kind() {
             return entries.getFirst()
                     .intent()
@@ -93,7 +93,7 @@ public record Journal(JournalStorage pages) {
                     .orElseGet(() -> entries.getFirst().evidence().getOrDefault(KIND, ""));
         }
 
-        /// How many voters were asked for with it, if it brings the cluster to a number.
+        /// Returns the requested number of voters, if the operation sets one.
         public Optional<Integer> members() {
             return entries.getFirst().members();
         }
@@ -102,12 +102,12 @@ public record Journal(JournalStorage pages) {
             return entries.stream().filter(entry -> entry.type() == JournalEntry.Type.DONE).count();
         }
 
-        /// How it ended, or that it has not.
+        /// Returns the result, or `unfinished`.
         public String result() {
             return closed() ? end().reason() : "unfinished";
         }
 
-        /// As it was typed.
+        /// Returns the command line that started the operation.
         public String command() {
             return entries.getFirst().evidence().getOrDefault("command", kind());
         }
@@ -116,23 +116,23 @@ public record Journal(JournalStorage pages) {
             return entries.getFirst().evidence().getOrDefault(PERSON, "");
         }
 
-        /// Who has ended what was interrupted before; empty where nobody had to.
+        /// Returns the user who finished the operation after an interruption, or an empty string.
         public String endedBy() {
             return closed() ? end().evidence().getOrDefault(PERSON, "") : "";
         }
     }
 
-    /// All operations, oldest first.
+    /// Returns all operations, oldest first.
     public List<Operation> operations() throws IOException {
         return pages.operations();
     }
 
-    /// Differs whenever the journal has grown.
+    /// Returns a value that changes whenever an entry is added.
     public String stamp() throws IOException {
         return pages.stamp();
     }
 
-    /// The planned operation that was begun and not closed, if there is one.
+    /// Returns the latest planned operation that has not been closed.
     public Optional<Operation> open() throws IOException {
         return operations().reversed().stream()
                 .filter(Operation::planned)
@@ -142,15 +142,14 @@ public record Journal(JournalStorage pages) {
 
     /// Begins an operation.
     ///
-    /// @param command as it was typed, with the interlocks that it overrides and the reason for
-    ///   that
+    /// @param command the command line, including any overrides and their reason
     public Writer begin(
             String id, Intent intent, String person, String command, long epoch, Instant now)
             throws IOException {
         return begin(id, intent, Optional.empty(), person, command, epoch, now);
     }
 
-    /// The same for one that brings the cluster to a number of voters.
+    /// Begins an operation that sets the number of voters.
     public Writer begin(
             String id,
             Intent intent,
@@ -168,10 +167,11 @@ public record Journal(JournalStorage pages) {
         return writer;
     }
 
-    /// Begins an operation that no plan decides: it is not gone on with, only told of.
+    /// Begins an operation that does not use the planner. It appears in the history but cannot be
+    /// resumed.
     ///
-    /// @param kind in one word, such as `renew`
-    /// @param command as it was typed
+    /// @param kind one word, such as `renew`
+    /// @param command the command line
     public Writer beginUnplanned(
             String kind, String person, String command, long epoch, Instant now)
             throws IOException {
@@ -186,8 +186,8 @@ public record Journal(JournalStorage pages) {
         return writer;
     }
 
-    /// The id of an operation that is about to begin. What was asked for last is what counts, so it
-    /// sorts after all others, also where the clock was set back.
+    /// Returns the ID for a new operation. The latest request takes precedence, so the ID sorts
+    /// after all others even if the clock was set back.
     public String nextId(Intent intent, Instant now) throws IOException {
         return id(intent, afterAll(now));
     }
@@ -209,7 +209,7 @@ public record Journal(JournalStorage pages) {
         }
     }
 
-    /// The id of an operation that began then: ids sort by time.
+    /// Returns the ID of an operation opened at the given time. IDs sort by time.
     public static String id(Intent intent, Instant openedAt) {
         return id(kindOf(intent), openedAt);
     }
@@ -222,14 +222,12 @@ public record Journal(JournalStorage pages) {
         return intent.getClass().getSimpleName().toLowerCase(Locale.ROOT);
     }
 
-    /// Goes on writing an operation that was interrupted.
+    /// Resumes an interrupted operation.
     public Writer resume(Operation operation, long epoch) throws IOException {
         return resume(operation, epoch, Map.of());
     }
 
-    /// The same for one whose end may be told to somebody else than to whoever began it.
-    ///
-    /// @param person who goes on with it
+    /// Resumes an interrupted operation and records who finishes it.
     public Writer resume(Operation operation, long epoch, String person) throws IOException {
         return resume(operation, epoch, Map.of(PERSON, person));
     }
@@ -240,7 +238,7 @@ public record Journal(JournalStorage pages) {
         return new Writer(operation.id(), operation.entries().getLast().seq(), epoch, atItsEnd);
     }
 
-    /// Appends to one operation.
+    /// Appends entries to one operation.
     public final class Writer {
         private final String id;
         private final long epoch;
@@ -248,7 +246,7 @@ public record Journal(JournalStorage pages) {
         private final List<JournalEntry> written = new ArrayList<>();
         private long seq;
 
-        /// @param atItsEnd evidence for its last line
+        /// @param atItsEnd evidence for the closing entry
         private Writer(String id, long seq, long epoch, Map<String, String> atItsEnd) {
             this.id = id;
             this.seq = seq;
@@ -260,7 +258,7 @@ public record Journal(JournalStorage pages) {
             return id;
         }
 
-        /// What was appended through this writer.
+        /// Returns the entries appended through this writer.
         public List<JournalEntry> written() {
             return List.copyOf(written);
         }
@@ -290,10 +288,10 @@ public record Journal(JournalStorage pages) {
                     now);
         }
 
-        /// A line of an operation that no plan decides.
+        /// Appends an entry to an unplanned operation.
         ///
-        /// @param action what is done, in words
-        /// @param reason why, or what went wrong
+        /// @param action a description of the step
+        /// @param reason the reason for the step, or the error message
         public void unplanned(JournalEntry.Type type, String action, String reason, Instant now)
                 throws IOException {
             append(
@@ -309,9 +307,9 @@ public record Journal(JournalStorage pages) {
             close(result, List.of(), now);
         }
 
-        /// The same once all that was asked for is so.
+        /// Closes an operation that reached the requested state.
         ///
-        /// @param voters who has a vote; none where nobody tells
+        /// @param voters the current voters; empty if unknown
         public void close(String result, List<MemberId> voters, Instant now) throws IOException {
             var evidence = new HashMap<>(atItsEnd);
             if (!voters.isEmpty()) {

@@ -10,14 +10,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// One line of an operation's journal.
+/// One entry in an operation's journal.
 ///
-/// @param seq 1 for the first line of an operation, then without gaps
-/// @param epoch of the holder that wrote it
-/// @param intent of the operation, on its first line; empty for one that no plan decides
-/// @param step on lines about a step of a plan
-/// @param reason why, or what went wrong
-/// @param evidence what was found or given out: ids, digests, places
+/// @param seq the sequence number within the operation, starting at 1
+/// @param epoch the epoch of the lock holder that wrote the entry
+/// @param intent the request, in the first entry of a planned operation
+/// @param step the planned step that the entry is about
+/// @param reason the reason for the step, or the error message
+/// @param evidence resulting IDs, digests and paths
 public record JournalEntry(
         int format,
         long seq,
@@ -37,18 +37,18 @@ public record JournalEntry(
         evidence = Map.copyOf(evidence);
     }
 
-    /// What was done or is to be done, in words; empty on the first and last line.
+    /// Describes the step. Empty for the opening and closing entries.
     public Optional<String> action() {
         return step.map(PlanStep::summary).or(() -> Optional.ofNullable(evidence.get(ACTION)));
     }
 
-    /// How many voters were asked for with the operation; on its first line, where it brings the
-    /// cluster to a number.
+    /// Returns the requested number of voters, from the opening entry of an operation that sets
+    /// one.
     public Optional<Integer> members() {
         return Optional.ofNullable(evidence.get(MEMBERS)).map(Integer::valueOf);
     }
 
-    /// Who had a vote when all that was asked for was so; on the last line of an operation.
+    /// Returns the voters, from the closing entry of an operation that reached the requested state.
     public List<MemberId> voters() {
         return Optional.ofNullable(evidence.get(VOTERS)).stream()
                 .flatMap(ids -> Stream.of(ids.split(" ")))
@@ -56,7 +56,7 @@ public record JournalEntry(
                 .toList();
     }
 
-    /// What a line says. `INTENT` is durable before the effect begins.
+    /// The type of an entry. `INTENT` is durable before the step takes effect.
     public enum Type {
         OPENED,
         INTENT,

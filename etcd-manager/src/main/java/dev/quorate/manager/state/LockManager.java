@@ -3,6 +3,7 @@ package dev.quorate.manager.state;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.manager.host.local.ProcessStart;
 
 import java.io.IOException;
@@ -10,118 +11,112 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/// Who may act: one holder of each role at a time.
+/// Grants each role to one process at a time.
 ///
-/// A hold is free at once when its process is dead, and after three seconds without heartbeat when
-/// it hangs. Taking it raises the epoch; a holder reads the epoch again before each effect, so one
-/// that was overtaken stops by itself.
+/// A lock is free as soon as its process dies, or after three seconds without a heartbeat if the
+/// process hangs. Taking a lock increments its epoch. A holder checks the epoch before each side
+/// effect and stops if it has lost the lock.
 public interface LockManager {
-    /// A holder that has shown no heartbeat for so long is taken to hang.
+    /// A holder without a heartbeat for this long is considered hung.
     Duration SILENCE_MAX = Duration.ofSeconds(3);
 
-    /// Takes a role, or tells who has it.
+    /// Takes a lock without waiting.
     ///
-    /// @param what the command that asks, as its user typed it
-    /// @throws OperatorException [Failure#BUSY] when another holder is alive
+    /// @param what the command line of the caller
+    /// @throws OperatorException [Failure#BUSY] if a live process holds the lock
     HeldLock take(Role role, String what, String person) throws IOException;
 
-    /// Takes a role for the daemon, which gives way to commands.
+    /// Takes a lock for the daemon, which yields it to commands.
     HeldLock takeYielding(Role role, String what, String person) throws IOException;
 
-    /// Takes a role for a command: from the daemon at its next step boundary, from another command
-    /// once that is over.
+    /// Takes a lock for a command, waiting for the daemon's current step or for another command to
+    /// finish.
     ///
-    /// @param patience with another command; zero to be told at once
-    /// @throws OperatorException [Failure#BUSY] when the time is over
+    /// @param patience how long to wait for another command; zero to fail immediately
+    /// @throws OperatorException [Failure#BUSY] on timeout
     HeldLock claim(Role role, String what, String person, Duration patience)
             throws IOException, InterruptedException;
 
-    /// Who asks the holder to give way; empty when nobody does who is alive.
+    /// Returns the live process that is asking the holder to yield, if any.
     Optional<Holder> claimant(Role role) throws IOException;
 
-    /// Who holds a role now; empty when nobody alive does.
+    /// Returns the live holder of a lock, if any.
     Optional<Holder> holder(Role role) throws IOException;
 
-    /// Who had a role last and never let go of it, though the process is there: it may hang.
+    /// Returns the last holder if its process still exists and never released the lock. It may be
+    /// hung.
     default Optional<Holder> predecessor(Role role) throws IOException {
         return Optional.empty();
     }
 
-    /// How a command says that somebody else holds the cluster.
+    /// Returns the error for a lock that another process holds.
     static OperatorException busy(Holder holder) {
         return new OperatorException(
                 Failure.BUSY,
                 ErrorCode.CLUSTER_BUSY,
-                "%s by %s (pid %d) has held the cluster since %s"
-                        .formatted(holder.what(), holder.person(), holder.pid(), holder.since()),
+                "the cluster is locked: %s by %s (pid %d, since %s)"
+                        .formatted(
+                                holder.what(),
+                                holder.person(),
+                                holder.pid(),
+                                Text.time(holder.since())),
                 "Nothing was changed.",
                 holder.yields()
-                        ? "it ends by itself; then run the same command again, or now with --wait"
-                        : "run the same command again once it is over, or with --wait; or end it:"
-                                + " kill %d".formatted(holder.pid()));
+                        ? "run the same command again with --wait"
+                        : "run the same command again with --wait\nkill %d  # to stop the other command instead"
+                                .formatted(holder.pid()));
     }
 
-    /// How a holder is told that it is one no longer.
+    /// Returns the error for a holder that has lost its lock.
     static OperatorException overtaken() {
         return new OperatorException(
                 Failure.BUSY,
                 ErrorCode.LOCK_LOST,
-                "this process showed no heartbeat for %d s, and another has taken over"
-                        .formatted(SILENCE_MAX.toSeconds()),
-                "The step that was about to begin was not begun.",
-                "quorate cluster history NAME shows what goes on");
+                "lost the lock: another process took over after %s without a heartbeat"
+                        .formatted(Text.duration(SILENCE_MAX)),
+                "The next step was not started.",
+                "quorate cluster history NAME");
     }
 
-    /// The roles that are held apart.
+    /// The roles, each with its own lock.
     enum Role {
         LEADER,
         OPERATION,
-        /// Of what is stored and removed.
+        /// Protects writing and deleting backups.
         BACKUP,
-        /// Of looks at what is stored: no snapshot waits for one, long as it may take.
+        /// Protects verification and drills, which therefore never block a snapshot.
         REVIEW
     }
 
-    /// @param what the command or program that holds it
-    /// @param pid of the holder's process
-    /// @param processStartedAt by which older programs tell the holder from a later process with
-    ///   its pid
-    /// @param started by which this one does; empty in what an older one wrote
-    /// @param namespace in which the pid counts; empty in what an older program wrote
-    /// @param yields whether it gives way to a command: the daemon does
+    /// The process that holds or requests a lock.
+    ///
+    /// @param what its command line or task
+    /// @param started distinguishes the process from a later one with the same pid; empty if
+    ///   unavailable
+    /// @param namespace the pid namespace
+    /// @param yields whether it yields the lock to commands, as the daemon does
     record Holder(
             String what,
             long pid,
-            Instant processStartedAt,
             Optional<ProcessStart> started,
-            Optional<String> namespace,
+            String namespace,
             String person,
             boolean yields,
             long epoch,
             Instant since,
             boolean released) {
         public Holder letGo() {
-            return new Holder(
-                    what,
-                    pid,
-                    processStartedAt,
-                    started,
-                    namespace,
-                    person,
-                    yields,
-                    epoch,
-                    since,
-                    true);
+            return new Holder(what, pid, started, namespace, person, yields, epoch, since, true);
         }
     }
 
-    /// A role that is held until closed.
+    /// A lock that is held until it is closed.
     interface HeldLock extends AutoCloseable {
         long epoch();
 
-        /// To be called directly before each effect.
+        /// Checks the lock. Call this immediately before each side effect.
         ///
-        /// @throws OperatorException when another holder has taken over
+        /// @throws OperatorException if another process has taken over
         void check() throws IOException;
 
         @Override

@@ -5,15 +5,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// What the daemon last decided about a cluster, for whoever asks.
+/// The daemon's last decision about a cluster.
 ///
 /// @param kind `healthy`, `acting`, `waiting` or `refused`
-/// @param code of a refusal; empty else
-/// @param text why
-/// @param remedy what a person can type; empty when there is nothing to type
-/// @param since when it came to this
-/// @param until when it will look at it differently without anything happening
-/// @param standing the refusals and waits that stand whatever is done next; this may be one of them
+/// @param code the error code of a refusal, otherwise empty
+/// @param text the reason
+/// @param remedy the next commands for the operator, one per line; may be empty
+/// @param since the time at which the decision was first made
+/// @param until the time at which the decision expires
+/// @param standing all outstanding refusals and waits, possibly including this one
 public record ReconcileStatus(
         int format,
         String kind,
@@ -26,8 +26,7 @@ public record ReconcileStatus(
     private static final int FORMAT = 1;
 
     public ReconcileStatus {
-        // Notes of older versions have none.
-        standing = standing == null ? List.of() : List.copyOf(standing);
+        standing = List.copyOf(standing);
     }
 
     public static ReconcileStatus of(
@@ -48,17 +47,17 @@ public record ReconcileStatus(
         return new ReconcileStatus(format, kind, code, text, remedy, begun, until, standing);
     }
 
-    /// Whether it was said only until now.
+    /// Returns whether the decision has expired.
     public boolean over(Instant now) {
         return until.filter(end -> !now.isBefore(end)).isPresent();
     }
 
-    /// Whether it says the same, whatever the times.
+    /// Returns whether both report the same decision, ignoring times.
     public boolean says(ReconcileStatus other) {
         return kind.equals(other.kind) && code.equals(other.code) && text.equals(other.text);
     }
 
-    /// This and what stands beside it.
+    /// Returns this decision and the other outstanding ones.
     public Stream<ReconcileStatus> all() {
         return Stream.concat(Stream.of(this), standing.stream().filter(other -> !other.says(this)));
     }

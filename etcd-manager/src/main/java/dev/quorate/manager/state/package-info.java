@@ -1,4 +1,4 @@
-/// Where the manager keeps its own records.
+/// Defines the manager's persistent state: cluster records, the journal, events and locks.
 @NullMarked
 package dev.quorate.manager.state;
 

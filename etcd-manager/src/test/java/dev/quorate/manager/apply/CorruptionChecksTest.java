@@ -13,7 +13,7 @@ class CorruptionChecksTest {
     private static final String COMPACTION = "experimental-compact-hash-check-enabled";
 
     @Test
-    void areSwitchedOnInTheWordsOfEachVersion() {
+    void enablesChecksWithEachVersionsFlags() {
         assertThat(added("3.4.23", Map.of())).isEqualTo(Map.of(INITIAL, "true"));
         assertThat(added("3.5.35", Map.of()))
                 .isEqualTo(Map.of(INITIAL, "true", COMPACTION, "true"));
@@ -24,14 +24,14 @@ class CorruptionChecksTest {
     }
 
     @Test
-    void leaveOtherFlagsAlone() {
+    void keepsOtherFlags() {
         assertThat(added("3.5.35", Map.of("snapshot-count", "10")))
                 .containsEntry("snapshot-count", "10")
                 .hasSize(3);
     }
 
     @Test
-    void areLeftToTheSpecificationThatNamesThem() {
+    void specOverridesChecks() {
         assertThat(added("3.5.35", Map.of(INITIAL, "false")))
                 .isEqualTo(Map.of(INITIAL, "false", COMPACTION, "true"));
         assertThat(added("3.6.16", Map.of("feature-gates", "CompactHashCheck=false")))
@@ -39,15 +39,16 @@ class CorruptionChecksTest {
                         Map.of("feature-gates", "CompactHashCheck=false,InitialCorruptCheck=true"));
     }
 
-    /// etcd 3.6 takes a check by its old name too, but not by both (server/embed/config.go).
+    /// etcd 3.6 accepts either the old flag or the feature gate, but not both
+    /// (server/embed/config.go).
     @Test
-    void areNotNamedTwiceInOneThatKnowsBothNames() {
+    void omitsFeatureGateWhenSpecUsesOldFlag() {
         assertThat(added("3.6.16", Map.of(INITIAL, "true")))
                 .isEqualTo(Map.of(INITIAL, "true", "feature-gates", "CompactHashCheck=true"));
     }
 
     @Test
-    void joinTheSpecificationsOwnGates() {
+    void mergesWithFeatureGatesInSpec() {
         assertThat(added("3.7.3", Map.of("feature-gates", "StopGRPCServiceOnDefrag=true")))
                 .isEqualTo(
                         Map.of(

@@ -15,16 +15,17 @@ class RestoredDataTest {
     @TempDir private Path directory;
 
     @Test
-    void isPreparedBesideTheDataDirectory() throws IOException {
+    void preparesDataNextToDataDirectory() throws IOException {
         var data = Files.createDirectory(directory.resolve("data"));
 
         assertThat(near(data)).isEqualTo(directory);
         assertThat(near(directory.resolve("missing"))).isEqualTo(directory);
     }
 
-    /// What is beside it is another disk, often a small one. Every Linux has this mount point.
+    /// The parent is on another disk, which is often small. Every Linux system has this mount
+    /// point.
     @Test
-    void isPreparedInADataDirectoryThatIsAMountPoint() throws IOException {
+    void preparesDataInsideDataDirectoryThatIsMountPoint() throws IOException {
         assertThat(near(Path.of("/dev/shm"))).isEqualTo(Path.of("/dev/shm"));
     }
 

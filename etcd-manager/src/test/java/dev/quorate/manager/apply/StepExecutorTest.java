@@ -117,10 +117,10 @@ class StepExecutorTest {
         return new LocalHost(directory.resolve("home"), InstantSource.system());
     }
 
-    /// It was suspended after it had last looked, and another has the cluster: a member that it
-    /// still started, nobody would stop again.
+    /// The process was suspended after its last observation and lost the lock. A member that it
+    /// started now would never be stopped.
     @Test
-    void whoWasOvertakenDoesNothingToAMember() throws Exception {
+    void changesNoMemberAfterLosingLock() throws Exception {
         var host = spec.hosts().getFirst();
         var permit =
                 OWNER.record(
@@ -156,9 +156,9 @@ class StepExecutorTest {
         assertThat(hosts().inspect(host).identity()).contains(permit);
     }
 
-    /// Somebody has put another member in its place since.
+    /// Another member was started on the host in the meantime.
     @Test
-    void whoeverWasStartedSinceTheLastLookIsNotStopped() throws Exception {
+    void doesNotStopProcessStartedAfterObservation() throws Exception {
         var stop = new StopMember(spec.hosts().getFirst().name(), "c-1");
         var known = new Running(Instant.EPOCH, new AtomicInteger());
         var another = new Running(Instant.EPOCH.plusSeconds(9), new AtomicInteger());
@@ -172,10 +172,10 @@ class StepExecutorTest {
         assertThat(another.stops()).hasValue(0);
     }
 
-    /// Nothing is set aside where the record was lost with the disk. Another hand may have added
-    /// the member again, at another place.
+    /// No quarantine step follows if the identity record was lost with the disk. The name may have
+    /// been reused outside Quorate on another host.
     @Test
-    void certificatesOfARemovedMemberGoWithItUnlessSomebodyHasItsName() throws Exception {
+    void deletesCertificatesOfRemovedMemberUnlessNameIsReused() throws Exception {
         var removals =
                 List.<PlanStep>of(
                         new RemoveMember(SECOND, "c-2"),
@@ -193,7 +193,7 @@ class StepExecutorTest {
     }
 
     @Test
-    void aClusterThatTakesLongerThanAnElectionToAnswerIsNotChanged() throws Exception {
+    void doesNotChangeClusterThatRespondsSlowerThanElectionTimeout() throws Exception {
         var slow = new MembershipChanger(new Removing(Duration.ofSeconds(4)));
 
         assertThat(slow.change("c", new RemoveMember(SECOND, "c-2"), view("c-1"), () -> {}))
@@ -201,7 +201,7 @@ class StepExecutorTest {
     }
 
     @Test
-    void aNewMemberIsNotHeldUpByAStrangerOnAnothersPort() throws Exception {
+    void foreignEtcdOnVotersPortDoesNotBlockNewMember() throws Exception {
         var added = new MemberId(3);
         var changer = new MembershipChanger(new Removing(Duration.ZERO));
         var seen = view("c-1");
@@ -221,7 +221,7 @@ class StepExecutorTest {
     }
 
     @Test
-    void whoIsOvertakenWhileItSetsDataAsideForgetsNoCertificates() throws Exception {
+    void keepsCertificatesWhenLockIsLostDuringQuarantine() throws Exception {
         certify();
         var checks = new AtomicInteger();
 
@@ -238,7 +238,7 @@ class StepExecutorTest {
         assertThat(pki.member("c-2").server().exists()).isTrue();
     }
 
-    /// @param first what the member is called that serves; of the other nothing is left
+    /// @param first the name of the healthy member; the other member's host is empty
     private ClusterView view(String first) {
         var identity = new DataOwner(true, "us", "run-1", first, Optional.of(FIRST), Stage.JOINED);
         var answer =
@@ -288,15 +288,15 @@ class StepExecutorTest {
         return new Member(id, name, List.of(at.host().peerUrl()), List.of(), false);
     }
 
-    /// Two voters, of which one can be removed.
+    /// Simulates two voters, one of which can be removed.
     ///
-    /// @param answering what a read through the quorum takes
+    /// @param answering the duration of a linearizable read
     private record Removing(Duration answering) implements Etcd {
         @Override
         public MemberList members(Endpoint endpoint, boolean barrier, Duration deadline)
                 throws EtcdException {
             if (barrier && deadline.compareTo(answering) < 0) {
-                throw new EtcdException(Kind.DEADLINE, "no answer in time");
+                throw new EtcdException(Kind.DEADLINE, "deadline exceeded");
             }
             return new MemberList(
                     CLUSTER,
@@ -332,7 +332,7 @@ class StepExecutorTest {
         public void close() {}
     }
 
-    /// A host on which a member runs.
+    /// A host with a running member.
     private record Running(Instant since, AtomicInteger stops) implements Host {
         @Override
         public HostFacts inspect(HostSpec host) {

@@ -20,21 +20,21 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// What was done lately stays done lately, whatever the wall clock says.
+/// Tests that the ages of recent actions do not depend on the wall clock.
 class ActionAgesTest {
     private static final Instant NOON = Instant.parse("2026-01-01T12:00:00Z");
 
     private long nanos = 77;
     private final ActionAges ages = new ActionAges(() -> nanos);
 
-    /// How old one replacement seems to be.
+    /// Returns the apparent age of one replacement.
     private List<Duration> seen(Instant replacedAt, Instant now) {
         var dated = ages.dated(vigil(replacedAt), now);
         assertThat(dated.restarts().get("h1")).isEqualTo(dated.replacements());
         return dated.replacements().stream().map(at -> Duration.between(at, now)).toList();
     }
 
-    /// A member was started and another replaced.
+    /// Returns a state with one restart and one replacement.
     private static RemediationState vigil(Instant at) {
         return new RemediationState(
                 Map.of(),
@@ -52,7 +52,7 @@ class ActionAgesTest {
     }
 
     @Test
-    void growWithTheTimeThatPasses() {
+    void agesGrowWithElapsedTime() {
         assertThat(seen(NOON, NOON.plusSeconds(60))).containsExactly(Duration.ofSeconds(60));
 
         pass(Duration.ofHours(23));
@@ -63,9 +63,9 @@ class ActionAgesTest {
         assertThat(seen(NOON, NOON.plusSeconds(60).plus(Duration.ofHours(24)))).isEmpty();
     }
 
-    /// One that ends now and then must not find that its starts are used up.
+    /// Occasional exits must not use up the restart limit.
     @Test
-    void startsOfAMemberThatHasServedWellSinceCountNoLonger() {
+    void forgetsRestartsOfRecoveredMember() {
         var vigil = vigil(NOON);
         ages.see(looks(NOON, true));
         pass(Duration.ofMinutes(9));
@@ -74,7 +74,9 @@ class ActionAgesTest {
 
         pass(Duration.ofMinutes(1));
         ages.see(looks(NOON, false));
-        assertThat(ages.dated(vigil, NOON).restarts().get("h1")).as("it runs, no more").hasSize(1);
+        assertThat(ages.dated(vigil, NOON).restarts().get("h1"))
+                .as("running but not healthy")
+                .hasSize(1);
 
         ages.see(looks(NOON, true));
         pass(Duration.ofSeconds(1));
@@ -83,7 +85,7 @@ class ActionAgesTest {
     }
 
     @Test
-    void aMemberThatEndsAgainAndAgainIsNeverWell() {
+    void crashLoopingMemberNeverCountsAsRecovered() {
         for (var i = 0; i < 9; i++) {
             ages.see(looks(NOON.plusSeconds(i), true));
             pass(Duration.ofMinutes(5));
@@ -92,7 +94,7 @@ class ActionAgesTest {
         assertThat(ages.dated(vigil(NOON), NOON).restarts().get("h1")).hasSize(1);
     }
 
-    /// A cluster of one member.
+    /// Returns a cluster with one member.
     private static ClusterView looks(Instant runningSince, boolean serves) {
         var said =
                 new Answered(
@@ -128,7 +130,7 @@ class ActionAgesTest {
     }
 
     @Test
-    void aClockSetForthMakesNothingOlder() {
+    void forwardClockJumpDoesNotAgeActions() {
         seen(NOON, NOON);
         pass(Duration.ofMinutes(5));
 
@@ -137,7 +139,7 @@ class ActionAgesTest {
     }
 
     @Test
-    void whatLiesInTheFutureCountsFromWhenItIsFirstRead() {
+    void futureTimestampCountsFromFirstRead() {
         assertThat(seen(NOON.plus(Duration.ofDays(400)), NOON)).containsExactly(Duration.ZERO);
 
         pass(Duration.ofHours(24));

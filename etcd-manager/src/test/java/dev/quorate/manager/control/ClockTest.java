@@ -13,9 +13,9 @@ class ClockTest {
     private Instant wall = NOON;
     private long passed;
 
-    /// Else a command whose machine sets its clock back by a day waits for a day.
+    /// Otherwise, setting the clock back by a day would make a command wait for a day.
     @Test
-    void whoWaitsCountsTheTimeThatPassesWhateverTheWallClockSays() {
+    void steadyClockIgnoresWallClockJumps() {
         var steady =
                 new Clock() {
                     @Override

@@ -38,9 +38,9 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 
 class ClusterContextTest {
-    /// The daemon keeps to the number that the journal tells.
+    /// The daemon maintains the member count that the journal records.
     @Test
-    void anotherNumberOfVotersIsAnotherOperation(@TempDir Path directory) throws Exception {
+    void differentVoterCountStartsNewOperation(@TempDir Path directory) throws Exception {
         var spec = spec(directory);
         var scale = request(new Intent.Reconcile());
 
@@ -57,9 +57,9 @@ class ClusterContextTest {
         }
     }
 
-    /// A person who was away does not know how it ended.
+    /// The operator who started the operation may not know who finished it.
     @Test
-    void whoEndsWhatAnotherBeganIsWrittenDown(@TempDir Path directory) throws Exception {
+    void recordsWhoFinishedInterruptedOperation(@TempDir Path directory) throws Exception {
         var spec = spec(directory);
         var intent = new Intent.Reconcile();
 
@@ -69,7 +69,7 @@ class ClusterContextTest {
             works.open(request(intent), spec, hold);
             var goingOn =
                     new Request(intent, "it", ClusterReconciler.PERSON, Duration.ofMinutes(1));
-            works.open(goingOn, spec, hold).writer().close("3 voters serve", Instant.now());
+            works.open(goingOn, spec, hold).writer().close("3/3 members healthy", Instant.now());
 
             assertThat(cluster.state().journal().operations())
                     .extracting(Operation::person, Operation::endedBy)
@@ -77,9 +77,9 @@ class ClusterContextTest {
         }
     }
 
-    /// Else the daemon would go on with it, and take back what others have asked for since.
+    /// Otherwise the daemon would resume the operation and override newer requests.
     @Test
-    void whoWasOvertakenBeginsNothing(@TempDir Path directory) throws Exception {
+    void opensNoOperationAfterLosingLock(@TempDir Path directory) throws Exception {
         var spec = spec(directory);
 
         try (var cluster = clusters(directory).prepare(spec, "", Optional.empty())) {
@@ -98,9 +98,9 @@ class ClusterContextTest {
         }
     }
 
-    /// Who was refused may have written another number into the specification before.
+    /// A refused command may already have changed the member count in the spec.
     @Test
-    void aFoundingThatWasInterruptedGoesOnAndLetsNothingElseBegin(@TempDir Path directory)
+    void interruptedBootstrapResumesAndBlocksOtherOperations(@TempDir Path directory)
             throws Exception {
         var spec = spec(directory);
         var create = request(new Intent.Create("c-1", ClusterRegistry.placements(spec)));
@@ -122,7 +122,7 @@ class ClusterContextTest {
     }
 
     @Test
-    void aDestructionThatWasInterruptedCanBeTakenBack(@TempDir Path directory) throws Exception {
+    void interruptedDestroyCanBeCanceled(@TempDir Path directory) throws Exception {
         var spec = spec(directory);
 
         try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
@@ -130,7 +130,7 @@ class ClusterContextTest {
             var works = cluster.context();
             works.open(request(new Intent.Destroy()), spec, hold);
             assertThatThrownBy(() -> works.requireFree(new Intent.Reconcile()))
-                    .as("it was never founded")
+                    .as("the cluster was never bootstrapped")
                     .isInstanceOf(OperatorException.class);
 
             cluster.state().write(cluster.record().in(State.DESTROYING));
@@ -148,10 +148,9 @@ class ClusterContextTest {
         }
     }
 
-    /// It may have stood still, and been overtaken.
+    /// The command may have been suspended and lost the lock.
     @Test
-    void aCommandForgetsNothingOfWhatOthersHaveSeenMeanwhile(@TempDir Path directory)
-            throws Exception {
+    void commandKeepsAppliedIndexesRecordedByOthers(@TempDir Path directory) throws Exception {
         var spec = spec(directory);
         var member = new MemberId(1);
 
@@ -160,7 +159,7 @@ class ClusterContextTest {
             var home = cluster.state();
             home.writeAppliedIndexes(Map.of(member, 7L));
             var works = cluster.context();
-            // Who this manager is, is asked once the command has read how far members were.
+            // The manager ID is requested after the command has read the applied indexes.
             var meanwhile =
                     new ClusterContext.Subject() {
                         @Override

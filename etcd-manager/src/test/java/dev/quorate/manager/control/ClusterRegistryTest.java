@@ -45,12 +45,12 @@ class ClusterRegistryTest {
     }
 
     @Test
-    void aNewClusterHasTheUsualPlaceForItsBackups() throws Exception {
+    void newClusterUsesDefaultBackupStore() throws Exception {
         assertThat(prepare().backup().store()).isEmpty();
     }
 
     @Test
-    void aNewClusterLeavesTheBackupsOfAnEarlierOneOfItsNameAlone() throws Exception {
+    void newClusterAvoidsBackupsOfEarlierClusterWithSameName() throws Exception {
         prepare();
         Files.createDirectories(home.store().resolve("c"));
         destroy();
@@ -60,7 +60,7 @@ class ClusterRegistryTest {
     }
 
     @Test
-    void aFileThatNamesNoStoreLeavesTheOneThatItsClusterWasGiven() throws Exception {
+    void specWithoutStoreKeepsAssignedStore() throws Exception {
         prepare();
         Files.createDirectories(home.store().resolve("c"));
         destroy();
@@ -70,9 +70,9 @@ class ClusterRegistryTest {
         assertThat(clusters().keepingItsPlace(spec, spec)).isEqualTo(spec);
     }
 
-    /// Its clients are to trust the one that is restored in its place.
+    /// Existing clients must trust the restored cluster.
     @Test
-    void theAuthoritiesOfADestroyedClusterServeTheNextOfItsName() throws Exception {
+    void reusesCasOfDestroyedClusterWithSameName() throws Exception {
         prepare();
         var own = home.cluster("c").orElseThrow().pki();
         var authority = ClusterPki.open(own).peerAuthorityCertificate();
@@ -87,9 +87,9 @@ class ClusterRegistryTest {
         }
     }
 
-    /// A restore that found no room is asked for again, and now with `--ca`.
+    /// A restore that ran out of space is retried, this time with `--ca`.
     @Test
-    void otherAuthoritiesThanAClusterWasRecordedWithAreRefusedAndNotPassedOver() throws Exception {
+    void refusesCasThatDifferFromRegisteredOnes() throws Exception {
         prepare();
         var others = directory.resolve("others");
         var validity = new ClusterPki.Validity(spec.tls().caValidity(), spec.tls().leafValidity());
@@ -110,9 +110,9 @@ class ClusterRegistryTest {
         }
     }
 
-    /// Ports are chosen before a person is asked, who may take their time.
+    /// Ports are chosen before the confirmation prompt, which may take a long time.
     @Test
-    void aNewHostDoesNotTakeThePortsThatAnotherClusterHasGotMeanwhile() throws Exception {
+    void refusesNewHostWhosePortsWereTakenMeanwhile() throws Exception {
         prepare();
         var chosen = choosingTheSame();
         var wanted = chosen.withMoreLocalHosts(spec, 1, directory.resolve("data"));
@@ -122,7 +122,8 @@ class ClusterRegistryTest {
             clusters().prepare(other, "", Optional.empty()).close();
             assertThatExceptionOfType(OperatorException.class)
                     .isThrownBy(() -> clusters().change(cluster, wanted))
-                    .withMessageContaining("new host local-2 belongs to cluster other");
+                    .withMessageContaining(
+                            "host local-2: one of its ports is used by cluster other");
             assertThat(cluster.spec()).isEqualTo(spec);
 
             clusters().change(cluster, spec.withFlags(Map.of()));
@@ -131,7 +132,7 @@ class ClusterRegistryTest {
     }
 
     @Test
-    void anotherClusterThatCannotBeReadKeepsNobodyFromAddingAHost() throws Exception {
+    void unreadableSpecOfAnotherClusterDoesNotBlockAddingHost() throws Exception {
         prepare();
         var chosen = choosingTheSame();
         var wanted = chosen.withMoreLocalHosts(spec, 1, directory.resolve("data"));
@@ -146,19 +147,19 @@ class ClusterRegistryTest {
             assertThat(cluster.spec().hosts()).hasSize(2);
         }
         assertThatExceptionOfType(OperatorException.class)
-                .as("who chooses free ports has to know all that are taken")
+                .as("choosing free ports requires all specs")
                 .isThrownBy(() -> clusters().specifications())
                 .withMessageContaining("the ports of cluster other")
                 .satisfies(unknown ->
                         assertThat(unknown.remedy()).contains("correct " + file, "-f FILE"));
         assertThat(clusters().readableSpecifications())
-                .as("a drill is over in minutes")
+                .as("drills are short-lived")
                 .extracting(ClusterSpec::name)
                 .containsExactly("c");
     }
 
     @Test
-    void aDrillOwnsItsPortsLikeAnyCluster() throws Exception {
+    void drillReservesItsPorts() throws Exception {
         prepare();
         var drill = choosingTheSame().create("c", 1, EtcdVersion.DEFAULT, directory.resolve("d"));
         var place = StateDirectory.open(DurableFiles.directory(home.drills().resolve("c")));

@@ -41,7 +41,7 @@ class ClusterTest {
     @TempDir private Path directory;
 
     @Test
-    void whoeverGoesOnDuringALongLookWasNotSetBack() throws Exception {
+    void progressDuringSlowObservationIsNotRollback() throws Exception {
         try (var cluster = open()) {
             var spec = cluster.spec();
             var start = new Intent.Start(List.of(spec.hosts().getFirst().name()));
@@ -77,8 +77,8 @@ class ClusterTest {
         }
     }
 
-    /// The host of a member that has ended. Somebody else starts it before the look is over, and
-    /// writes down how far it has come.
+    /// A host whose member has exited. Another process starts it during the observation and records
+    /// its progress.
     private record GoingOn(FileClusterState records, ExpectedOwner owner) implements Host {
         @Override
         public HostFacts inspect(HostSpec host) throws IOException {

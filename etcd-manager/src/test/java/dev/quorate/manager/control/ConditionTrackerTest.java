@@ -17,7 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 
-/// How far each member was seen to be tells one whose data was set back.
+/// Tests the stored applied indexes, which are used to detect rollbacks.
 class ConditionTrackerTest {
     private static final MemberId ONE = new MemberId(1);
     private static final MemberId OTHER = new MemberId(2);
@@ -34,14 +34,15 @@ class ConditionTrackerTest {
     }
 
     @Test
-    void onlyAPersonMayForgetIt() throws IOException {
+    void corruptIndexFileMustBeRemovedByOperator() throws IOException {
         Files.writeString(file, "torn");
         var memory = ConditionTracker.of(home, () -> 0);
 
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(memory::recall)
-                .withMessageContaining(file + " is damaged")
-                .satisfies(damaged -> assertThat(damaged.remedy()).endsWith("rm " + file));
+                .withMessageContaining(file + " is corrupt")
+                .satisfies(
+                        damaged -> assertThat(damaged.remedy()).contains("\nrm " + file + "  #"));
 
         Files.delete(file);
         memory.recall();
@@ -49,7 +50,7 @@ class ConditionTrackerTest {
     }
 
     @Test
-    void whoeverStillKnowsItWritesItAnew() throws IOException {
+    void rewritesCorruptIndexFileFromMemory() throws IOException {
         var memory = ConditionTracker.of(home, () -> 0);
         memory.recall();
         memory.indexes().put(OTHER, 9L);

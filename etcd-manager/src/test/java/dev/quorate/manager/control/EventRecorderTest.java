@@ -3,8 +3,8 @@ package dev.quorate.manager.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ReconcileStatus;
-import dev.quorate.manager.state.file.EventLog.Entry;
 import dev.quorate.manager.state.file.FileClusterState;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -18,10 +18,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// The history tells a decision once, with its end.
+/// Tests that each decision is recorded once, together with its end.
 class EventRecorderTest {
     private static final Instant AT = Instant.parse("2026-01-01T12:00:00Z");
-    private static final Entry PAUSED = paused(AT);
+    private static final ClusterEvent PAUSED = paused(AT);
 
     @TempDir private Path directory;
     private FileClusterState home;
@@ -31,11 +31,12 @@ class EventRecorderTest {
         home = new FileClusterState(directory.resolve("c"));
     }
 
-    private static Entry paused(Instant at) {
-        return Entry.refusal(at, "PAUSED", "paused by ann", "quorate cluster resume c", "daemon");
+    private static ClusterEvent paused(Instant at) {
+        return ClusterEvent.refusal(
+                at, "PAUSED", "paused by ann", "quorate cluster resume c", "daemon");
     }
 
-    /// As a daemon that begins has them.
+    /// Returns the recorder of a newly started daemon.
     private EventRecorder notes() throws IOException {
         return EventRecorder.of(home, ReconcileListener.NONE);
     }
@@ -45,7 +46,7 @@ class EventRecorderTest {
     }
 
     @Test
-    void whatIsDecidedAgainIsNotSaidAgainAlsoByTheNextDaemon() throws IOException {
+    void recordsRepeatedDecisionOnceAcrossDaemonRestarts() throws IOException {
         var first = notes();
         refuse(first, AT);
         refuse(first, AT.plusSeconds(2));
@@ -56,29 +57,29 @@ class EventRecorderTest {
     }
 
     @Test
-    void whatIsOverIsSaidToBeOverAndHealthIsNoEntry() throws IOException {
+    void recordsEndOfRefusalButNoEventForHealth() throws IOException {
         refuse(notes(), AT);
-        notes().healthy("3 voters serve", AT.plusSeconds(9));
+        notes().healthy("3/3 members healthy", AT.plusSeconds(9));
 
         assertThat(home.chronicle().entries()).containsExactly(PAUSED.ended(AT.plusSeconds(9)));
         assertThat(home.watchNote().orElseThrow().kind()).isEqualTo("healthy");
     }
 
-    /// As after a power cut: it is a mere note, and the watch goes on.
+    /// A power loss can corrupt the status file, which must not stop the daemon.
     @Test
-    void whatWasSaidLastMayBeLost() throws IOException {
+    void toleratesCorruptStatusFile() throws IOException {
         refuse(notes(), AT);
-        Files.writeString(home.directory().resolve("records/watch.json"), "torn");
+        Files.writeString(home.directory().resolve("records/reconcile-status.json"), "torn");
         assertThat(home.watchNote()).isEmpty();
 
-        notes().healthy("3 voters serve", AT.plusSeconds(9));
+        notes().healthy("3/3 members healthy", AT.plusSeconds(9));
 
         assertThat(home.watchNote().orElseThrow().kind()).isEqualTo("healthy");
         assertThat(home.chronicle().entries()).containsExactly(PAUSED.ended(AT.plusSeconds(9)));
     }
 
     @Test
-    void whatStandsIsSaidOnceWhateverIsDoneMeanwhile() throws IOException {
+    void recordsOutstandingRefusalOnceDespiteOtherActions() throws IOException {
         var drift =
                 new Refuse(
                         dev.quorate.ErrorCode.DRIFT,
@@ -93,7 +94,7 @@ class EventRecorderTest {
         notes.standing(List.of(drift), AT);
         notes.refused(drift.code().name(), drift.hazard(), drift.remedy(), AT);
         notes.acting("start c-1", AT.plusSeconds(5));
-        notes.awaiting("waiting for c-1 to serve", AT.plusSeconds(6), AT.plusSeconds(60));
+        notes.awaiting("waiting for c-1 to become healthy", AT.plusSeconds(6), AT.plusSeconds(60));
         var next = notes();
         next.standing(List.of(full, drift), AT.plusSeconds(9));
         next.refused(full.code().name(), full.hazard(), full.remedy(), AT.plusSeconds(9));
@@ -110,10 +111,14 @@ class EventRecorderTest {
         assertThat(home.watchNote().orElseThrow().since()).isEqualTo(AT);
         assertThat(home.chronicle().entries())
                 .containsExactly(
-                        Entry.refusal(AT, "DRIFT", drift.hazard(), drift.remedy(), "daemon"),
-                        Entry.of(AT.plusSeconds(6), "wait", "waiting for c-1 to serve", "daemon")
+                        ClusterEvent.refusal(AT, "DRIFT", drift.hazard(), drift.remedy(), "daemon"),
+                        ClusterEvent.of(
+                                        AT.plusSeconds(6),
+                                        "wait",
+                                        "waiting for c-1 to become healthy",
+                                        "daemon")
                                 .ended(AT.plusSeconds(9)),
-                        Entry.refusal(
+                        ClusterEvent.refusal(
                                         AT.plusSeconds(9),
                                         "NOSPACE",
                                         full.hazard(),
@@ -123,33 +128,37 @@ class EventRecorderTest {
     }
 
     @Test
-    void aMemberThatServesByTurnsIsWaitedForTwiceAndNotForEver() throws IOException {
+    void recordsFlappingMemberOnlyTwice() throws IOException {
         var notes = notes();
         for (var second = 0; second < 60; second += 6) {
             var now = AT.plusSeconds(second);
-            notes.awaiting("waiting for c-2 to serve", now, now.plusSeconds(60));
-            notes.healthy("3 voters serve", now.plusSeconds(3));
+            notes.awaiting("waiting for c-2 to become healthy", now, now.plusSeconds(60));
+            notes.healthy("3/3 members healthy", now.plusSeconds(3));
         }
         assertThat(home.watchNote().orElseThrow().since()).isEqualTo(AT.plusSeconds(6));
 
-        notes.healthy("3 voters serve", AT.plusSeconds(64));
+        notes.healthy("3/3 members healthy", AT.plusSeconds(64));
 
         assertThat(home.watchNote().orElseThrow().kind()).isEqualTo("healthy");
         assertThat(home.chronicle().entries())
                 .containsExactly(
-                        Entry.of(AT, "wait", "waiting for c-2 to serve", "daemon")
+                        ClusterEvent.of(AT, "wait", "waiting for c-2 to become healthy", "daemon")
                                 .ended(AT.plusSeconds(3)),
-                        Entry.of(AT.plusSeconds(6), "wait", "waiting for c-2 to serve", "daemon")
+                        ClusterEvent.of(
+                                        AT.plusSeconds(6),
+                                        "wait",
+                                        "waiting for c-2 to become healthy",
+                                        "daemon")
                                 .ended(AT.plusSeconds(64)));
     }
 
     @Test
-    void whatIsRefusedAllTheTimeIsNotOverBecauseAMemberServesByTurns() throws IOException {
+    void flappingMemberDoesNotEndOngoingRefusal() throws IOException {
         var notes = notes();
         refuse(notes, AT.minusSeconds(600));
         for (var second = 0; second < 60; second += 6) {
             var now = AT.plusSeconds(second);
-            notes.awaiting("waiting for c-2 to serve", now, now.plusSeconds(60));
+            notes.awaiting("waiting for c-2 to become healthy", now, now.plusSeconds(60));
             refuse(notes, now.plusSeconds(3));
         }
 
@@ -157,17 +166,22 @@ class EventRecorderTest {
         assertThat(home.chronicle().entries())
                 .containsExactly(
                         paused(AT.minusSeconds(600)).ended(AT),
-                        Entry.of(AT, "wait", "waiting for c-2 to serve", "daemon")
+                        ClusterEvent.of(AT, "wait", "waiting for c-2 to become healthy", "daemon")
                                 .ended(AT.plusSeconds(3)),
                         paused(AT.plusSeconds(3)).ended(AT.plusSeconds(6)),
-                        Entry.of(AT.plusSeconds(6), "wait", "waiting for c-2 to serve", "daemon")
+                        ClusterEvent.of(
+                                        AT.plusSeconds(6),
+                                        "wait",
+                                        "waiting for c-2 to become healthy",
+                                        "daemon")
                                 .ended(AT.plusSeconds(9)),
                         paused(AT.plusSeconds(9)));
     }
 
-    /// As for a learner that has much to fetch: nobody tells any more whether it is still refused.
+    /// During a long wait, as for a learner's transfer, it is unknown whether the refusal still
+    /// applies.
     @Test
-    void aWaitThatGoesOnIsSaidAlsoAfterARefusal() throws IOException {
+    void recordsLongWaitAfterRefusal() throws IOException {
         var notes = notes();
         var until = AT.plusSeconds(900);
         refuse(notes, AT.minusSeconds(4));
@@ -182,12 +196,12 @@ class EventRecorderTest {
     }
 
     @Test
-    void whatIsRefusedForTheFirstTimeIsSaidAtOnceWhoeverServesByTurns() throws IOException {
+    void recordsNewRefusalImmediatelyDespiteFlapping() throws IOException {
         var notes = notes();
         for (var second = 0; second < 12; second += 6) {
             var now = AT.plusSeconds(second);
-            notes.awaiting("waiting for c-2 to serve", now, now.plusSeconds(60));
-            notes.healthy("3 voters serve", now.plusSeconds(3));
+            notes.awaiting("waiting for c-2 to become healthy", now, now.plusSeconds(60));
+            notes.healthy("3/3 members healthy", now.plusSeconds(3));
         }
         refuse(notes, AT.plusSeconds(10));
 
@@ -195,15 +209,16 @@ class EventRecorderTest {
     }
 
     @Test
-    void aDaemonThatWasFrozenHeedsWhatTheNextHasSaid() throws IOException {
+    void frozenDaemonRespectsStatusWrittenBySuccessor() throws IOException {
         var frozen = notes();
-        frozen.waiting("c-2 ended", AT.minusSeconds(60), Optional.empty());
+        frozen.waiting("c-2 exited", AT.minusSeconds(60), Optional.empty());
         refuse(notes(), AT);
         refuse(frozen, AT.plusSeconds(5));
 
         assertThat(home.chronicle().entries())
                 .containsExactly(
-                        Entry.of(AT.minusSeconds(60), "wait", "c-2 ended", "daemon").ended(AT),
+                        ClusterEvent.of(AT.minusSeconds(60), "wait", "c-2 exited", "daemon")
+                                .ended(AT),
                         PAUSED);
     }
 }

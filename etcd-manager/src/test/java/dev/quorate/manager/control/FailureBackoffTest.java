@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// How long a step waits that has failed again and again.
+/// Tests the backoff of a step that keeps failing.
 class FailureBackoffTest {
     private static final Instant AT = Instant.parse("2026-01-01T12:00:00Z");
     private static final PlanStep REMOVE = new PlanStep.RemoveMember(new MemberId(2), "c-2");
@@ -31,31 +31,31 @@ class FailureBackoffTest {
 
     private final AtomicLong nanos = new AtomicLong();
 
-    /// Else a lost member would stay unreplaced for an hour after the load is over.
+    /// Otherwise a lost member could stay unreplaced for an hour after the load has passed.
     @Test
-    void whatEtcdDidNotAnswerIsTriedAgainWithinAMinute() throws IOException {
+    void retriesTimeoutsWithinAMinute() throws IOException {
         for (var why :
                 List.of(
                         "h1:2379 did not confirm the member list: deadline exceeded",
-                        "an election took place: raft term 3, decided on term 2",
+                        "a leader election took place: Raft term is 3, expected 2",
                         MembershipChanger.ANSWER_LOST + "deadline exceeded")) {
             assertThat(pause(REMOVE, why, ErrorCode.STEP_FAILED)).isEqualTo(Duration.ofMinutes(1));
         }
     }
 
     @Test
-    void whatEtcdOrAHostRefusesWaitsForAnHour() throws IOException {
+    void backsOffRejectionsUpToAnHour() throws IOException {
         var hour = Duration.ofHours(1);
 
         assertThat(pause(REMOVE, MembershipChanger.REFUSED + "no", ErrorCode.STEP_FAILED))
                 .isEqualTo(hour);
-        assertThat(pause(REMOVE, "etcd lets nobody change members", ErrorCode.ETCD_DENIED))
+        assertThat(pause(REMOVE, "etcd denies membership changes", ErrorCode.ETCD_DENIED))
                 .isEqualTo(hour);
         assertThat(pause(STOP, "/data/h2 is read-only", ErrorCode.STEP_FAILED)).isEqualTo(hour);
     }
 
-    /// @param why the step has failed each time
-    /// @param code with which each run has given up
+    /// @param why the error message of every attempt
+    /// @param code the error code with which every run gave up
     private Duration pause(PlanStep step, String why, ErrorCode code) throws IOException {
         var setback = new FailureBackoff(nanos::get);
         var run =
@@ -73,7 +73,7 @@ class FailureBackoffTest {
         return Duration.ofNanos(nanos.get() - begun);
     }
 
-    /// What a run has written, its writer knows.
+    /// Discards entries. The writer keeps its own copy.
     private static final class Nowhere implements Journal.JournalStorage {
         @Override
         public List<Operation> operations() {

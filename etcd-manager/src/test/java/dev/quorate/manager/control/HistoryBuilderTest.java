@@ -29,7 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Which learners the journal explains, and for how long.
+/// Tests which learners the journal explains, and for how long.
 class HistoryBuilderTest {
     private static final Instant AT = Instant.parse("2026-01-01T12:00:00Z");
     private static final AddLearner ADD = new AddLearner("h4", "c-4", "https://h4:2380");
@@ -66,14 +66,14 @@ class HistoryBuilderTest {
     }
 
     @Test
-    void knowsALearnerByTheIdThatEtcdAnswered() {
+    void identifiesLearnerByIdFromEtcd() {
         asks(1, ADD).write(1, Type.DONE, ADD, "", Map.of("member", "00000000000000aa"));
 
         assertThat(joins()).extracting(Join::id).containsExactly(Optional.of(new MemberId(0xaa)));
     }
 
     @Test
-    void explainsWhatACallWhoseAnswerWasLostHasLeft() {
+    void explainsLearnerWhenResponseWasLost() {
         asks(1, ADD)
                 .write(1, Type.FAILED, ADD, MembershipChanger.ANSWER_LOST + "deadline", Map.of());
 
@@ -81,21 +81,21 @@ class HistoryBuilderTest {
     }
 
     @Test
-    void explainsWhatADaemonThatWasKilledHasLeft() {
+    void explainsLearnerAddedByKilledDaemon() {
         asks(1, ADD);
 
         assertThat(joins()).extracting(Join::member).containsExactly("c-4");
     }
 
     @Test
-    void explainsNothingThatEtcdRefused() {
+    void dropsRequestThatEtcdRejected() {
         asks(1, ADD).write(1, Type.FAILED, ADD, MembershipChanger.REFUSED + "no", Map.of());
 
         assertThat(joins()).isEmpty();
     }
 
     @Test
-    void explainsNothingThatNeverReachedEtcdAndUsesUpNoNameForIt() {
+    void dropsUnsentRequestAndFreesItsName() {
         asks(1, ADD).write(1, Type.FAILED, ADD, "an election took place", Map.of());
 
         assertThat(joins()).isEmpty();
@@ -103,7 +103,7 @@ class HistoryBuilderTest {
     }
 
     @Test
-    void goesByEpochsWhereTheClockWasSetBack() {
+    void ordersByEpochWhenClockWasSetBack() {
         var stop = new PlanStep.StopMember("h1", "c-1");
         var start = new PlanStep.StartMember("h1", "c-1", new PlanStep.StartMode.Resume());
         var journal =
@@ -130,14 +130,14 @@ class HistoryBuilderTest {
     }
 
     @Test
-    void aCallOfAnOvertakenHolderExplainsNothingOnceTheNextHasChangedTheMembership() {
+    void dropsRequestOfPreviousLockHolderAfterMembershipChange() {
         asks(1, ADD).asks(2, new RemoveMember(new MemberId(2), "c-2"));
 
         assertThat(joins()).isEmpty();
     }
 
     @Test
-    void theNextHoldersOwnAdditionIsItsOwn() {
+    void keepsRequestOfNextLockHolder() {
         var next = new AddLearner("h4", "c-5", "https://h4:2380");
         asks(1, ADD)
                 .asks(2, next)
@@ -147,7 +147,7 @@ class HistoryBuilderTest {
     }
 
     @Test
-    void theSameHolderMayFindLateWhatItAskedFor() {
+    void keepsLateRequestOfSameLockHolder() {
         asks(1, ADD)
                 .write(1, Type.FAILED, ADD, MembershipChanger.ANSWER_LOST + "deadline", Map.of())
                 .asks(1, new RemoveMember(new MemberId(2), "c-2"));
@@ -156,7 +156,7 @@ class HistoryBuilderTest {
     }
 
     @Test
-    void aLearnerThatTheNextHolderTookOnStaysExplained() {
+    void keepsLearnerAdoptedByNextLockHolder() {
         asks(1, ADD)
                 .asks(2, new PrepareHost("h4", "c-4", "run-1", Optional.of(new MemberId(0xaa))))
                 .asks(3, new PromoteLearner(new MemberId(0xaa), "c-4"));
@@ -164,10 +164,9 @@ class HistoryBuilderTest {
         assertThat(joins()).extracting(Join::id).containsExactly(Optional.of(new MemberId(0xaa)));
     }
 
-    /// It could not even be read any more: there was no addition left to take back.
+    /// Applying the late failure would throw, because there is no addition left to undo.
     @Test
-    void whatAnOvertakenHolderWritesLateTakesNothingBack(@TempDir Path directory)
-            throws IOException {
+    void ignoresLateEntryFromPreviousLockHolder(@TempDir Path directory) throws IOException {
         var journal = new FileClusterState(directory.resolve("c")).journal();
         var overtaken = journal.begin("1-heal", new Intent.Repair(), "daemon", "heal", 1, AT);
         overtaken.intent(ADD, "one is missing", AT);
@@ -187,7 +186,7 @@ class HistoryBuilderTest {
     }
 
     @Test
-    void whoGoesOnIsHeardAlsoWhereEpochsHaveBegunAnew(@TempDir Path directory) throws IOException {
+    void acceptsResumedEntriesAfterEpochsRestart(@TempDir Path directory) throws IOException {
         var journal = new FileClusterState(directory.resolve("c")).journal();
         journal.begin("1-heal", new Intent.Repair(), "daemon", "heal", 7, AT);
 

@@ -22,12 +22,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// A cluster is given as much time as it needs, within bounds.
+/// Tests that the poll interval and probe timeout adapt to the cluster, within bounds.
 class PollIntervalTest {
     private static final Instant NOW = Instant.parse("2026-01-01T12:00:00Z");
     private static final int LOOKS = 60;
 
-    /// What is on a host.
+    /// The possible states of a host.
     enum Found {
         SERVING,
         NOTHING,
@@ -36,7 +36,7 @@ class PollIntervalTest {
         LEADERLESS
     }
 
-    /// The pace after many looks that took so long each.
+    /// Returns the interval after many observations of the given duration.
     private static PollInterval after(Duration took, Found... hosts) {
         var seen = Stream.of(hosts).map(PollIntervalTest::at).toList();
         var view = new ClusterView(NOW, Optional.empty(), seen);
@@ -85,7 +85,7 @@ class PollIntervalTest {
     }
 
     @Test
-    void aSlowClusterIsGivenMoreTimeWhateverHostsAreSpareOrMembersDown() {
+    void adaptsToSlowClusterDespiteSpareHostsAndStoppedMembers() {
         var pace = after(Duration.ofMillis(900), Found.SERVING, Found.SERVING, Found.NOTHING);
 
         assertThat(PollInterval.FIRST.deadline()).isEqualTo(Duration.ofSeconds(1));
@@ -94,7 +94,7 @@ class PollIntervalTest {
     }
 
     @Test
-    void noMemberIsWaitedForWithoutEndAndNoneIsHurried() {
+    void boundsProbeTimeout() {
         assertThat(after(Duration.ofMinutes(1), Found.SERVING).deadline())
                 .isEqualTo(Duration.ofSeconds(5));
         assertThat(after(Duration.ofMillis(2), Found.SERVING).deadline())
@@ -103,7 +103,7 @@ class PollIntervalTest {
 
     @ParameterizedTest
     @EnumSource(names = {"HANGING", "UNSEEN", "LEADERLESS"})
-    void whoIsWaitedForInVainDoesNotMakeTheClusterSlow(Found silent) {
+    void ignoresObservationsThatTimedOut(Found silent) {
         assertThat(after(Duration.ofSeconds(1), Found.SERVING, Found.SERVING, silent))
                 .isEqualTo(PollInterval.FIRST);
     }

@@ -45,7 +45,7 @@ class ProbeTimeoutTest {
     }
 
     @Test
-    void waitsForNoAnswerWhileTheFirstMembersStart() {
+    void usesShortTimeoutWhileInitialMembersStart() {
         var patience = new ProbeTimeout(new Intent.Create("run-1", THREE));
 
         assertThat(patience.deadline()).isEqualTo(ProbeTimeout.FOUNDING);
@@ -56,7 +56,7 @@ class ProbeTimeoutTest {
     }
 
     @Test
-    void waitsAgainForNoAnswerWhenOneOfTheFirstMembersEnds() {
+    void returnsToShortTimeoutWhenInitialMemberExits() {
         var patience = new ProbeTimeout(new Intent.Restore("run-1", THREE));
 
         patience.saw(running(3));
@@ -66,7 +66,7 @@ class ProbeTimeoutTest {
     }
 
     @Test
-    void waitsForTheAnswersOfAClusterThatServes() {
+    void usesNormalTimeoutForExistingCluster() {
         var patience = new ProbeTimeout(new Intent.Repair());
 
         assertThat(patience.deadline()).isEqualTo(ProbeTimeout.USUAL);

@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// What the journal says of votes, of persons' wishes and of the daemon's own deeds.
+/// Tests how voters, stopped members and the daemon's actions are derived from the journal.
 class RemediationHistoryTest {
     private static final Instant AT = Instant.parse("2026-01-01T12:00:00Z");
     private static final Intent HEAL = new Intent.Repair();
@@ -70,7 +70,7 @@ class RemediationHistoryTest {
     }
 
     @Test
-    void knowsTheNumberThatACommandHasLastAskedFor() {
+    void tracksLastAppliedMemberCount() {
         var fold = founded();
         assertThat(vigil(fold).applied()).isEmpty();
 
@@ -86,7 +86,7 @@ class RemediationHistoryTest {
     }
 
     @Test
-    void knowsWhoHasAVote() {
+    void tracksVoters() {
         var fold = founded();
         fold.add(HEAL, done(remove(2)));
         fold.add(HEAL, done(new PromoteLearner(new MemberId(4), "c-4")));
@@ -96,7 +96,7 @@ class RemediationHistoryTest {
     }
 
     @Test
-    void missesNobodyWhomAnotherHandRemovedOnceAPersonHasTheNumberThatWasAskedFor() {
+    void forgetsExternallyRemovedVoterOnceRequestedSizeIsReached() {
         var fold = founded();
         var voters = Map.of("voters", new MemberId(2) + " " + new MemberId(4));
         fold.add(new Intent.Start(List.of("h2")), List.of(closed(voters)));
@@ -116,7 +116,7 @@ class RemediationHistoryTest {
     }
 
     @Test
-    void countsAReplacementOnceHoweverOftenItIsTried() {
+    void countsRetriedReplacementOnce() {
         var fold = founded();
         fold.add(HEAL, failed(remove(2), "an election took place"));
         fold.add(HEAL, failed(remove(2), MembershipChanger.ANSWER_LOST + "cut"));
@@ -126,7 +126,7 @@ class RemediationHistoryTest {
     }
 
     @Test
-    void countsNeitherLearnersNorWhatPersonsReplaced() {
+    void doesNotCountLearnersOrManualReplacements() {
         var fold = founded();
         fold.add(HEAL, done(permit(8)));
         fold.add(HEAL, done(remove(8)));
@@ -139,7 +139,7 @@ class RemediationHistoryTest {
     }
 
     @Test
-    void countsVotersThatNoJournalKnows() {
+    void countsRemovalOfVotersMissingFromJournal() {
         var fold = founded();
         fold.add(HEAL, done(permit(8)));
         fold.add(
@@ -154,7 +154,7 @@ class RemediationHistoryTest {
     }
 
     @Test
-    void aRefusedAdditionDoesNotCount() {
+    void doesNotCountRejectedAddition() {
         var fold = founded();
         var add = new AddLearner("h4", "c-4", "https://h4:2380");
         fold.add(HEAL, failed(add, MembershipChanger.REFUSED + "unhealthy cluster"));
@@ -164,7 +164,7 @@ class RemediationHistoryTest {
     }
 
     @Test
-    void countsStartsOnlySinceAPersonHelpedOrAnotherMemberCame() {
+    void resetsRestartsAfterManualStartOrReplacement() {
         var fold = founded();
         for (var host : List.of("h1", "h2", "h3")) {
             fold.add(HEAL, done(start(host)));
@@ -176,7 +176,7 @@ class RemediationHistoryTest {
     }
 
     @Test
-    void remembersWhatAPersonStoppedUntilItIsStartedAgain() {
+    void tracksStoppedMemberUntilItIsStarted() {
         var fold = founded();
         fold.add(
                 new Intent.Stop(List.of("h1", "h2"), false),
@@ -190,7 +190,7 @@ class RemediationHistoryTest {
     }
 
     @Test
-    void countsEachAttemptToStartAMemberUnasked() {
+    void countsEveryAutomaticRestartAttempt() {
         var fold = founded();
         fold.add(new Intent.Start(List.of("h1")), done(start("h1")));
         fold.add(HEAL, done(start("h1")));
@@ -200,7 +200,7 @@ class RemediationHistoryTest {
     }
 
     @Test
-    void aLearnerThatCameToItsVoteIsNoFailedAddition() {
+    void promotedLearnerIsNotFailedAddition() {
         var fold = founded();
         fold.add(HEAL, done(new AddLearner("h4", "c-4", "https://h4:2380")));
         assertThat(vigil(fold).additions()).hasSize(1);
@@ -210,7 +210,7 @@ class RemediationHistoryTest {
     }
 
     @Test
-    void additionsWhoseResultNobodyWroteDownCountUntilALearnerComesToItsVote() {
+    void countsAdditionsWithUnknownOutcomeUntilPromotion() {
         var fold = founded();
         var add = new AddLearner("h4", "c-4", "https://h4:2380");
         fold.add(HEAL, List.of(entry(Type.INTENT, add, "")));

@@ -23,7 +23,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 
-/// A specification that is read often and changes rarely.
+/// Tests that a spec is parsed again only when its file changes.
 class SpecCacheTest {
     @TempDir Path directory;
 
@@ -64,7 +64,7 @@ class SpecCacheTest {
     }
 
     @Test
-    void isReadOnceWhileItsFileStays() throws IOException {
+    void readsUnchangedFileOnce() throws IOException {
         assertThat(clientPort()).isEqualTo(20_001);
         assertThat(clientPort()).isEqualTo(20_001);
 
@@ -72,7 +72,7 @@ class SpecCacheTest {
     }
 
     @Test
-    void isReadAgainWhenItsFileWasReplacedByOneOfTheSameLength() throws IOException {
+    void rereadsFileReplacedWithSameLength() throws IOException {
         assertThat(clientPort()).isEqualTo(20_001);
         var time = Files.getLastModifiedTime(file);
 
@@ -83,7 +83,7 @@ class SpecCacheTest {
     }
 
     @Test
-    void isReadAgainWhenAPersonEditedItsFile() throws IOException {
+    void rereadsFileEditedInPlace() throws IOException {
         assertThat(clientPort()).isEqualTo(20_001);
         var edited = Files.readString(file).replace("20001", "20003") + "\n";
 
@@ -93,10 +93,10 @@ class SpecCacheTest {
     }
 
     @Test
-    void isNeverTheOldOneWhenItsFileIsBrokenOrGone() throws IOException {
+    void neverReturnsStaleSpecForInvalidOrMissingFile() throws IOException {
         assertThat(clientPort()).isEqualTo(20_001);
 
-        Files.writeString(file, "nothing: of a specification\n");
+        Files.writeString(file, "invalid: spec\n");
         assertThatThrownBy(known::read).isInstanceOf(OperatorException.class);
         Files.delete(file);
         assertThatThrownBy(known::read).isInstanceOf(OperatorException.class);

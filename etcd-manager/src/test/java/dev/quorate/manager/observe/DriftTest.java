@@ -11,7 +11,7 @@ class DriftTest {
             List.of("--name=c-1", "--quota-backend-bytes=8", "--initial-cluster-state=existing");
 
     @Test
-    void aMemberThatRunsAsItShouldHasNone() {
+    void reportsNoDriftForExpectedFlags() {
         assertThat(
                         Drift.between(
                                 List.of(
@@ -27,19 +27,19 @@ class DriftTest {
     }
 
     @Test
-    void namesEachDifference() {
+    void reportsEachDifference() {
         assertThat(Drift.between(List.of("/bin/etcd", "--name=c-1", "--debug=true"), EXPECTED))
                 .containsExactly(
-                        "--quota-backend-bytes=8 is missing", "--debug=true is not asked for");
+                        "--quota-backend-bytes=8 is missing", "--debug=true is not in the spec");
         assertThat(
                         Drift.between(
                                 List.of("/bin/etcd", "--name=c-1", "--quota-backend-bytes=9"),
                                 EXPECTED))
-                .containsExactly("--quota-backend-bytes is 9, not 8");
+                .containsExactly("--quota-backend-bytes is 9, expected 8");
     }
 
     @Test
-    void readsFlagsInEveryFormThatGoTakes() {
+    void parsesAllGoFlagForms() {
         assertThat(
                         Drift.between(
                                 List.of(
@@ -50,6 +50,6 @@ class DriftTest {
                                         "8",
                                         "-pre-vote"),
                                 EXPECTED))
-                .containsExactly("--pre-vote=true is not asked for");
+                .containsExactly("--pre-vote=true is not in the spec");
     }
 }

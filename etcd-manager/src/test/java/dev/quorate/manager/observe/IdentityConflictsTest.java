@@ -18,11 +18,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/// Three hosts, on which the members 1 to 3 are at home.
+/// Uses three hosts whose identity records name members 1 to 3.
 class IdentityConflictsTest {
-    /// Another hand has removed 2 and added 9 in its place.
+    /// Member 2 was replaced by member 9 outside Quorate.
     @Test
-    void whoeverHasThePlaceByTheListIsTheMember() {
+    void memberListDecidesWhichMemberOwnsHost() {
         for (var url : List.of(host(2).peerUrl(), "https://localhost:2380")) {
             for (var confirmed : List.of(true, false)) {
                 var list = list(confirmed, member(1), member(9, url), member(3));
@@ -35,9 +35,9 @@ class IdentityConflictsTest {
         }
     }
 
-    /// Two processes of one member may vote twice.
+    /// Two processes with one member ID could vote twice.
     @Test
-    void aCopyOfAnothersDataIsDamageAlsoWhereNobodyTellsTheMembers() {
+    void treatsCopyOfAnotherMembersDataAsCorruptEvenWithoutMemberList() {
         for (var list : List.of(all(), Optional.<Membership>empty())) {
             for (var running : List.of(true, false)) {
                 var at = resolved(list, look(1), look(2, 3, running), look(3)).get(1);
@@ -53,33 +53,34 @@ class IdentityConflictsTest {
     }
 
     @Test
-    void whatARemovedMemberHasLeftIsNoOthersData() {
+    void treatsDataOfRemovedMemberAsCorrupt() {
         var at = resolved(all(), look(1), look(2, 7, false), look(3)).get(1);
 
         assertThat(at.trouble()).isPresent();
         assertThat(resolved(Optional.empty(), look(1), look(2, 7, false), look(3)).get(1).trouble())
-                .as("nobody can tell without a list")
+                .as("cannot be decided without a member list")
                 .isEmpty();
     }
 
     @Test
-    void nothingIsLostWhereTwoVolumesAreMountedInEachOthersPlace() {
+    void swappedVolumesAreNotDataLoss() {
         var hosts = resolved(all(), look(1), look(2, 3, false), look(3, 2, false));
 
         assertThat(hosts.get(1).trouble()).isEmpty();
         assertThat(hosts.get(1).identity())
                 .hasValueSatisfying(who -> {
                     assertThat(who.ofOthers()).isTrue();
-                    assertThat(who.owner()).contains("0000000000000003", "its own is on host h3");
+                    assertThat(who.owner())
+                            .contains("0000000000000003", "this member's data is on host h3");
                 });
         assertThat(new ClusterView(Instant.EPOCH, all(), hosts).members())
                 .extracting(MemberView::state)
                 .endsWith(MemberView.State.UNKNOWN, MemberView.State.UNKNOWN);
     }
 
-    /// Another may be mounted nowhere.
+    /// The correct volume may simply not be mounted.
     @Test
-    void aMembersDataInAnothersPlaceIsNoLossWhereItIsNowhereElse() {
+    void onlyCopyOfDataOnWrongHostIsNotDataLoss() {
         var away = new Look(HostView.empty(host(3)));
 
         var at = resolved(all(), look(1), look(2, 3, false), away).get(1);

@@ -26,24 +26,24 @@ class MemberViewTest {
     private static final MemberId ID = new MemberId(7);
 
     @Test
-    void aMemberOnItsFirstStartHasNotLostTheDataThatItIsAboutToMake() {
+    void memberWithoutDataDuringFirstStartIsNotLost() {
         assertThat(state(Stage.STARTED, Data.NONE, true)).isEqualTo(State.UNRESPONSIVE);
         assertThat(state(Stage.STARTED, Data.PARTIAL, true)).isEqualTo(State.UNRESPONSIVE);
     }
 
     @Test
-    void aMemberWhoseFirstStartEndedWithoutDataIsLost() {
+    void memberThatExitedWithoutDataOnFirstStartIsLost() {
         assertThat(state(Stage.STARTED, Data.NONE, false)).isEqualTo(State.LOST);
     }
 
     @Test
-    void aMemberThatRunsOnDataThatWasDeletedIsLost() {
+    void runningMemberWithDeletedDataIsLost() {
         assertThat(state(Stage.JOINED, Data.NONE, true)).isEqualTo(State.LOST);
         assertThat(state(Stage.JOINED, Data.PARTIAL, true)).isEqualTo(State.LOST);
     }
 
     @Test
-    void aMemberWithoutItsVolumeHasLostNothing() {
+    void memberWithUnmountedVolumeIsNotLost() {
         var away = new Signs(OptionalLong.empty(), "it lay on device 8:17", List.of());
 
         assertThat(state(Stage.JOINED, Data.NONE, false, away)).isEqualTo(State.UNKNOWN);
@@ -51,7 +51,7 @@ class MemberViewTest {
     }
 
     @Test
-    void aMemberThatAnswersIsThereWhateverItsHostRemembers() {
+    void respondingMemberIsHealthyDespiteStaleIdentityRecord() {
         var before = new DataOwner(true, "us", "run-1", "c-1", Optional.of(ID), Stage.JOINED);
         var member = new Member(new MemberId(8), "c-1", List.of(HOST.peerUrl()), List.of(), false);
 
@@ -64,7 +64,7 @@ class MemberViewTest {
     }
 
     @Test
-    void aMemberThatWasStartedAMomentAgoBesideAnothersRecordIsAwaited() {
+    void memberStartingNextToPredecessorsRecordIsUnresponsive() {
         var before = new DataOwner(true, "us", "run-1", "c-1", Optional.of(ID), Stage.JOINED);
         var added = new Member(new MemberId(8), "", List.of(HOST.peerUrl()), List.of(), false);
         var at =
@@ -80,9 +80,9 @@ class MemberViewTest {
         assertThat(new MemberView(added, Optional.of(at)).state()).isEqualTo(State.UNRESPONSIVE);
     }
 
-    /// Whoever has added it may still have to end the one before.
+    /// The operator who added the member may not have stopped its predecessor yet.
     @Test
-    void aMemberThatHasNeverRunHasLostNothingWhereTheOneBeforeStillRuns() {
+    void newMemberIsUnstartedWhilePredecessorStillRuns() {
         var before = new DataOwner(true, "us", "run-1", "c-1", Optional.of(ID), Stage.JOINED);
         var added = new Member(new MemberId(8), "", List.of(HOST.peerUrl()), List.of(), false);
 
@@ -93,7 +93,7 @@ class MemberViewTest {
     }
 
     @Test
-    void aMemberThatRunsOnAnotherDirectoryHasLostNothing() {
+    void memberRunningFromAnotherDirectoryIsNotLost() {
         var own = new DataOwner(true, "us", "run-1", "c-1", Optional.of(ID), Stage.JOINED);
         var member = new Member(ID, "c-1", List.of(HOST.peerUrl()), List.of(), false);
         var moved =

@@ -36,7 +36,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// Looks at three hosts of this machine; on the first a member answers.
+/// Observes three local hosts, of which the first has a responding member.
 @Timeout(value = 300, threadMode = ThreadMode.SEPARATE_THREAD)
 class ObserverTest {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
@@ -89,7 +89,7 @@ class ObserverTest {
     }
 
     @Test
-    void aDiskThatHangsKeepsNobodyAndIsNoLoss() throws Exception {
+    void hungDiskNeitherBlocksObservationNorCountsAsLoss() throws Exception {
         try {
             for (var host : spec.hosts()) {
                 hang(host);
@@ -103,9 +103,9 @@ class ObserverTest {
         }
     }
 
-    /// As after a `chown`: etcd has its files open and serves on.
+    /// After a `chown`, etcd keeps serving from its open files.
     @Test
-    void filesThatCannotBeReadAreNoLossWhetherTheirMemberAnswersOrNot() throws Exception {
+    void unreadableFilesAreNotDataLoss() throws Exception {
         for (var host : spec.hosts()) {
             makeUnreadable(beside(host, ".quorate.json"));
         }
@@ -118,9 +118,9 @@ class ObserverTest {
                         at -> assertThat(at.whyUnseen()).contains(at.host().dataDir().toString()));
     }
 
-    /// As one that has the ports of a spare host.
+    /// A foreign etcd may use the ports of a spare host.
     @Test
-    void anotherClustersEtcdOnAHostWithoutARecordNamesNoMembers() throws Exception {
+    void ignoresMemberListOfForeignEtcdOnHostWithoutRecord() throws Exception {
         Files.delete(beside(spec.hosts().getFirst(), ".quorate.json"));
         for (var host : spec.hosts().subList(1, 3)) {
             hosts.writeRecord(host, joined(spec, host, 2));
@@ -133,9 +133,9 @@ class ObserverTest {
         assertThat(view.membership()).isEmpty();
     }
 
-    /// Another hand has removed the member that the record names, and added this one.
+    /// The recorded member was replaced outside Quorate.
     @Test
-    void whoHasThePlaceByTheListAndTheLogIsTheMember() throws Exception {
+    void identifiesMemberByMemberListAndLog() throws Exception {
         var host = spec.hosts().getLast();
         hosts.writeRecord(host, joined(spec, host, 9, 1));
         writeLog(host, 3, 1);
@@ -146,9 +146,9 @@ class ObserverTest {
         assertThat(at.identity().map(DataOwner::stage)).contains(DataOwner.Stage.STARTED);
     }
 
-    /// As where somebody has founded another cluster there.
+    /// Another cluster may have been bootstrapped in the directory.
     @Test
-    void aLogOfAnotherClusterSaysNothingAboutItsMembers() throws Exception {
+    void ignoresMemberIdInLogOfAnotherCluster() throws Exception {
         var host = spec.hosts().getLast();
         writeLog(host, 2, 77);
 
@@ -158,9 +158,9 @@ class ObserverTest {
         assertThat(at.trouble()).isEmpty();
     }
 
-    /// A spare host carries somebody's etcd.
+    /// A foreign etcd runs on a spare host.
     @Test
-    void whereTheRecordsAreOutOfReachNobodyNamesItsMembers() throws Exception {
+    void ignoresMemberListWhenIdentityRecordsAreUnreadable() throws Exception {
         Files.delete(beside(spec.hosts().get(0), ".quorate.json"));
         Files.delete(beside(spec.hosts().get(1), ".quorate.json"));
         makeUnreadable(beside(spec.hosts().get(2), ".quorate.json"));
@@ -207,7 +207,7 @@ class ObserverTest {
                 Instant.now());
     }
 
-    /// The head of etcd's log: a frame of ten bytes and six of padding.
+    /// Writes the start of an etcd WAL: a frame of ten bytes with six bytes of padding.
     private static void writeLog(HostSpec host, int member, int clusterId) throws IOException {
         var frame = ByteBuffer.allocate(32).order(ByteOrder.LITTLE_ENDIAN);
         frame.putLong(0x86L << 56 | 10);
@@ -218,7 +218,7 @@ class ObserverTest {
                 frame.array());
     }
 
-    /// Whoever opens a pipe that nobody writes to hangs like one who reads from a dead disk.
+    /// Simulates a failed disk. Opening a pipe without a writer blocks.
     private static void hang(HostSpec host) throws IOException, InterruptedException {
         assertThat(new ProcessBuilder("mkfifo", log(host).toString()).start().waitFor()).isZero();
     }
@@ -231,7 +231,7 @@ class ObserverTest {
         return host.dataDir().resolveSibling(host.dataDir().getFileName() + ending);
     }
 
-    /// For whoever runs this, root included: nothing is mapped where this file begins.
+    /// Makes a file unreadable even for root, by linking to a file whose first page is unmapped.
     private static void makeUnreadable(Path file) throws IOException {
         Files.delete(file);
         Files.createSymbolicLink(file, Path.of("/proc/self/mem"));

@@ -33,7 +33,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.stream.LongStream;
 
-/// Three members of one cluster id that all read through a quorum.
+/// Uses three members with the same cluster ID that all serve linearizable reads.
 class TwoClustersTest {
     private static final List<Long> ALL = List.of(1L, 2L, 3L);
 
@@ -48,7 +48,7 @@ class TwoClustersTest {
     }
 
     @Test
-    void aClusterThatWasForcedOnTheDataOfAMemberContradictsTheOthers() throws Exception {
+    void detectsSplitAfterForceNewCluster() throws Exception {
         for (var forced : ALL) {
             var others = ALL.stream().filter(id -> !id.equals(forced)).toList();
             var etcd = new Voices();
@@ -56,13 +56,13 @@ class TwoClustersTest {
             others.forEach(other -> etcd.say(other, others.getFirst(), ALL));
 
             assertThat(membership(etcd).split())
-                    .contains(name(forced) + " says that the members are c-" + forced)
-                    .contains(name(others.getFirst()) + " says that the members are c-1, c-2, c-3");
+                    .contains(name(forced) + " lists the members c-" + forced)
+                    .contains(name(others.getFirst()) + " lists the members c-1, c-2, c-3");
         }
     }
 
     @Test
-    void neitherAnElectionNorAChangeBetweenTwoQuestionsIsASplit() throws Exception {
+    void electionOrConcurrentMembershipChangeIsNotSplit() throws Exception {
         var elected = new Voices();
         elected.say(1, 1, ALL);
         elected.say(2, 2, ALL);
@@ -95,7 +95,7 @@ class TwoClustersTest {
         private final Map<Long, Long> leaders = new HashMap<>();
         private final Map<Long, Queue<List<Long>>> lists = new HashMap<>();
 
-        /// @param told once; what is said last is told again and again
+        /// @param told the successive responses; the last one repeats
         void say(long member, long leader, List<Long> told) {
             leaders.put(member, leader);
             lists.computeIfAbsent(member, _ -> new ArrayDeque<>()).add(told);

@@ -20,22 +20,22 @@ import org.junit.jupiter.api.Test;
 import java.time.Duration;
 import java.util.List;
 
-/// Alarms of etcd are explained, and nobody is replaced for them.
+/// Tests that etcd's alarms are explained and never cause a replacement.
 class AlarmDiagnosisTest {
     private static final MemberId REMOVED = new MemberId(9);
 
     @Test
-    void explainsAFullDatabaseAndReplacesNobody() {
+    void explainsFullDatabaseWithoutReplacingMembers() {
         var refusal =
                 alarmed(WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY), "NOSPACE", 1, 2, 3).refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.NOSPACE);
-        assertThat(refusal.hazard()).contains("2048 MiB", "Nothing is lost");
+        assertThat(refusal.hazard()).contains("2 GiB", "no data is lost");
         assertThat(refusal.remedy()).containsSubsequence("compaction", "defrag", "alarm disarm");
     }
 
     @Test
-    void saysWhichCopyIsCorruptWhereTheOthersAgree() {
+    void namesCorruptMemberWhenTheOthersAgree() {
         var refusal = alarmed(WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY), "CORRUPT", 2).refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.CORRUPT);
@@ -43,7 +43,7 @@ class AlarmDiagnosisTest {
     }
 
     @Test
-    void keepsAllCopiesWhereNobodyCanTellWhichIsRight() {
+    void keepsAllCopiesWhenTheCorrectOneIsUnknown() {
         var two = Shape.of(HEALTHY, HEALTHY);
         var ofTwo = WatchedCluster.of(two).wanted(two.spec(2));
         var ofThree = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY);
@@ -52,41 +52,42 @@ class AlarmDiagnosisTest {
                 List.of(alarmed(ofTwo, "CORRUPT", 2), alarmed(ofThree, "CORRUPT", 2, 3))) {
             var refusal = cluster.refusal();
             assertThat(refusal.code()).isEqualTo(ErrorCode.CORRUPT);
-            assertThat(refusal.hazard()).contains("kept as they are");
+            assertThat(refusal.hazard()).contains("no member is replaced");
             assertThat(refusal.remedy()).doesNotContain("member replace");
         }
     }
 
-    /// Where no majority agrees, and always with etcd 3.5, the alarm has no member.
+    /// The alarm names no member if no majority agrees, and never names one in etcd 3.5.
     @Test
-    void keepsAllCopiesWhereEtcdNamesNobody() {
+    void keepsAllCopiesWhenAlarmNamesNoMember() {
         var healthy = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY);
         var nobody = "alarm:CORRUPT ";
 
         for (var errors : List.of(List.of(nobody), List.of(nobody, "memberID:2 alarm:CORRUPT "))) {
             var refusal = healthy.host(1, at -> erring(at, errors)).refusal();
             assertThat(refusal.code()).isEqualTo(ErrorCode.CORRUPT);
-            assertThat(refusal.hazard()).contains("no writes", "kept as they are");
-            assertThat(refusal.remedy()).startsWith("compare them before anything else");
+            assertThat(refusal.hazard()).contains("rejects writes", "no member is replaced");
+            assertThat(refusal.remedy())
+                    .startsWith("quorate etcdctl -c c -- endpoint hashkv --cluster");
         }
     }
 
-    /// Else the cluster would be called healthy while it refuses every write.
+    /// Otherwise the cluster would be reported as healthy while it rejects every write.
     @Test
-    void saysThatAnAlarmOutlastsTheMemberThatRaisedIt() {
+    void reportsAlarmOfRemovedMember() {
         var healthy = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY);
 
         for (var alarm : List.of("NOSPACE", "CORRUPT")) {
             var refusal = healthy.host(1, at -> telling(at, alarm, REMOVED)).refusal();
-            assertThat(refusal.code()).isEqualTo(alarm);
-            assertThat(refusal.hazard()).contains("no writes", "was removed");
+            assertThat(refusal.code().name()).isEqualTo(alarm);
+            assertThat(refusal.hazard()).contains("rejects writes", "removed member");
             assertThat(refusal.remedy()).endsWith("alarm disarm").doesNotContain("replace");
         }
     }
 
-    /// Who is cut off does not hear that an alarm is over.
+    /// A partitioned member does not learn that an alarm was disarmed.
     @Test
-    void believesNoAlarmOfAMemberThatDoesNotServe() {
+    void ignoresAlarmReportedByMemberWithoutQuorum() {
         var cluster =
                 WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY)
                         .host(3, at -> answering(at, cutOff(at.answered().orElseThrow())))
@@ -96,16 +97,16 @@ class AlarmDiagnosisTest {
     }
 
     @Test
-    void isToldAlsoWhereAPersonHasStoppedAMember() {
+    void reportsAlarmWhileMemberIsStopped() {
         var stopped = WatchedCluster.of(HEALTHY, DEAD, HEALTHY).stopped("c-2");
 
         for (var alarm : List.of("NOSPACE", "CORRUPT")) {
-            assertThat(alarmed(stopped, alarm, 1, 3).refusal().code()).isEqualTo(alarm);
+            assertThat(alarmed(stopped, alarm, 1, 3).refusal().code().name()).isEqualTo(alarm);
         }
     }
 
     @Test
-    void keepsNobodyFromReplacingALostMember() {
+    void alarmDoesNotBlockReplacementOfLostMember() {
         var lost =
                 WatchedCluster.of(HEALTHY, WIPED, HEALTHY)
                         .ailing(2, Kind.DATA_LOST, Duration.ofSeconds(10));

@@ -35,7 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// How clusters begin.
+/// Tests the bootstrap of new and restored clusters.
 class BootstrapPlannerTest {
     private static final List<Placement> PLACEMENTS =
             List.of(
@@ -92,25 +92,25 @@ class BootstrapPlannerTest {
     }
 
     @Test
-    void permitsEveryHostBeforeItStartsAny() {
+    void preparesAllHostsBeforeStartingAnyMember() {
         var preview = PlanPreview.of(SPEC.spec(3), empty(), asking(CREATE), Shape.NOW);
 
         assertThat(steps(preview))
                 .containsExactly(
-                        "PermitMember",
-                        "PermitMember",
-                        "PermitMember",
+                        "PrepareHost",
+                        "PrepareHost",
+                        "PrepareHost",
                         "StartMember",
                         "StartMember",
                         "StartMember",
-                        "LatchMember",
-                        "LatchMember",
-                        "LatchMember");
+                        "RecordMemberId",
+                        "RecordMemberId",
+                        "RecordMemberId");
         assertThat(preview.end()).isInstanceOf(Converged.class);
     }
 
     @Test
-    void writesNewOnlyIntoTheFirstStartOfEachMember() {
+    void usesClusterStateNewOnlyForFirstStart() {
         var preview = PlanPreview.of(SPEC.spec(3), empty(), asking(CREATE), Shape.NOW);
 
         assertThat(preview.steps())
@@ -120,7 +120,7 @@ class BootstrapPlannerTest {
     }
 
     @Test
-    void startsAMemberThatHasDataWithoutNew() {
+    void resumesMemberThatAlreadyHasData() {
         var one = host(1, Stage.STARTED, Data.PRESENT, Optional.empty());
         var two = host(2, Stage.PERMITTED, Data.NONE, Optional.empty());
         var three = host(3, Stage.PERMITTED, Data.NONE, Optional.empty());
@@ -134,7 +134,7 @@ class BootstrapPlannerTest {
     }
 
     @Test
-    void refusesAHostThatHoldsAnotherClustersMember() {
+    void refusesHostWithMemberOfAnotherCluster() {
         var other =
                 new DataOwner(
                         false,
@@ -153,7 +153,7 @@ class BootstrapPlannerTest {
     }
 
     @Test
-    void refusesDataWithoutARecordOfItsOwner() {
+    void refusesDataWithoutIdentityRecord() {
         var found =
                 new HostView(
                         Shape.host(1),
@@ -169,7 +169,7 @@ class BootstrapPlannerTest {
     }
 
     @Test
-    void refusesAnEarlierIncarnationsData() {
+    void refusesDataOfEarlierIncarnation() {
         var earlier =
                 new DataOwner(true, "member c-1", "run-0", "c-1", Optional.empty(), Stage.JOINED);
         var old = host(1, earlier, Data.PRESENT, Optional.empty());
@@ -179,7 +179,7 @@ class BootstrapPlannerTest {
     }
 
     @Test
-    void doesNotStartAgainAMemberWhoseFirstDataIsGone() {
+    void refusesToRestartMemberWhoseInitialDataIsMissing() {
         var lost = host(1, Stage.STARTED, Data.NONE, Optional.empty());
         var two = host(2, Stage.STARTED, Data.PRESENT, Optional.empty());
         var three = host(3, Stage.STARTED, Data.PRESENT, Optional.empty());
@@ -188,10 +188,10 @@ class BootstrapPlannerTest {
                 .isEqualTo(ErrorCode.FIRST_START_LOST);
     }
 
-    /// A restore is open until its proof, and clients may have written since its members were
-    /// latched. Old data under an old id would forget that.
+    /// A restore stays open until it is verified, and clients may have written in the meantime.
+    /// Restoring old data under the same ID would lose those writes.
     @Test
-    void neverBeginsAnewAMemberThatHasServed() {
+    void neverReinitializesMemberThatHasServedClients() {
         var lost = host(1, Stage.JOINED, Data.NONE, Optional.empty());
         var two = host(2, Stage.JOINED, Data.PRESENT, Optional.empty());
         var three = host(3, Stage.JOINED, Data.PRESENT, Optional.empty());
@@ -207,7 +207,7 @@ class BootstrapPlannerTest {
     }
 
     @Test
-    void permitsAgainAMemberThatEndedBeforeItOpenedItsData() {
+    void preparesHostAgainIfMemberExitedBeforeOpeningData() {
         var refused =
                 host(
                         1,
@@ -236,8 +236,8 @@ class BootstrapPlannerTest {
     }
 
     @Test
-    void refusesAHostThatItCannotSeeAndSaysWhy() {
-        var why = "/data/3.quorate.json may not be read by this user";
+    void refusesHostThatCannotBeInspectedAndReportsCause() {
+        var why = "/data/3.quorate.json: permission denied";
         var unseen =
                 new HostView(
                         Shape.host(3),
@@ -258,7 +258,7 @@ class BootstrapPlannerTest {
     }
 
     @Test
-    void namesTheMemberThatDoesNotServeWithTheOthers() {
+    void namesUnhealthyMemberOnTimeout() {
         var view = Shape.of(Condition.HEALTHY, Condition.HEALTHY, Condition.BEHIND).view();
         var later = Shape.NOW.plus(PlanContext.PATIENCE);
 
@@ -272,27 +272,27 @@ class BootstrapPlannerTest {
     }
 
     @Test
-    void placesRestoredDataOnEveryHostBeforeItStartsAny() {
+    void installsRestoredDataOnAllHostsBeforeStartingAnyMember() {
         var preview = PlanPreview.of(SPEC.spec(3), empty(), asking(RESTORE), Shape.NOW);
 
         assertThat(steps(preview))
                 .containsExactly(
-                        "PermitRestored",
-                        "PermitRestored",
-                        "PermitRestored",
-                        "PlaceData",
-                        "PlaceData",
-                        "PlaceData",
+                        "PrepareHostForRestore",
+                        "PrepareHostForRestore",
+                        "PrepareHostForRestore",
+                        "InstallRestoredData",
+                        "InstallRestoredData",
+                        "InstallRestoredData",
                         "StartMember",
                         "StartMember",
                         "StartMember",
-                        "LatchMember",
-                        "LatchMember",
-                        "LatchMember");
+                        "RecordMemberId",
+                        "RecordMemberId",
+                        "RecordMemberId");
     }
 
     @Test
-    void neverWritesNewForRestoredData() {
+    void neverUsesClusterStateNewForRestoredData() {
         var preview = PlanPreview.of(SPEC.spec(3), empty(), asking(RESTORE), Shape.NOW);
 
         assertThat(preview.steps())
@@ -302,7 +302,7 @@ class BootstrapPlannerTest {
     }
 
     @Test
-    void goesOnFromWhereverItWasInterrupted() {
+    void resumesAfterInterruptionAtAnyStep() {
         var whole = PlanPreview.of(SPEC.spec(3), empty(), asking(CREATE), Shape.NOW);
         var seen = empty();
         var done = new ArrayList<PlanStep>();

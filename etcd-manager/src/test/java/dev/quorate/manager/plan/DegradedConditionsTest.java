@@ -27,10 +27,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// What only a person can judge is shown, with what to type, and not touched.
+/// Tests that problems which need an operator are reported with a remedy and not repaired
+/// automatically.
 class DegradedConditionsTest {
     @Test
-    void waitsForAVolumeThatIsNotMounted() {
+    void waitsForUnmountedVolume() {
         var away = new Signs(OptionalLong.empty(), "it lay on device 8:17", List.of());
         var refusal =
                 WatchedCluster.of(HEALTHY, WIPED, HEALTHY)
@@ -42,9 +43,9 @@ class DegradedConditionsTest {
         assertThat(refusal.hazard()).contains("c-2", "8:17");
     }
 
-    /// As after a reboot; what else there is to do comes first.
+    /// Device numbers can change after a reboot. All other steps take precedence.
     @Test
-    void writesDownTheNewNumberOfAVolume() {
+    void recordsNewDeviceNumberOfVolume() {
         var renumbered = new Signs(OptionalLong.empty(), "it lay on device 8:17", List.of());
         var whole = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).showing(1, renumbered);
         var lacking =
@@ -58,7 +59,7 @@ class DegradedConditionsTest {
     }
 
     @Test
-    void waitsWhereTheRecordIsGoneWithTheData() {
+    void waitsWhenIdentityRecordAndDataAreBothMissing() {
         var refusal =
                 WatchedCluster.of(HEALTHY, WIPED, HEALTHY)
                         .host(2, _ -> Shape.vacant(2))
@@ -70,7 +71,7 @@ class DegradedConditionsTest {
     }
 
     @Test
-    void leavesToAPersonWhetherADirectoryThatCannotBeReadIsLost() {
+    void leavesUnreadableDirectoryToOperator() {
         var refusal =
                 WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
                         .host(
@@ -91,7 +92,7 @@ class DegradedConditionsTest {
     }
 
     @Test
-    void convergingReplacesNobodyWhoseDiskMayNotBeMounted() {
+    void reconcileDoesNotReplaceMemberWhoseDiskMayBeUnmounted() {
         var shape = Shape.of(HEALTHY, WIPED, HEALTHY);
         var away = WatchedCluster.of(shape).host(2, _ -> Shape.vacant(2)).view();
         var converging = shape.asking(new Intent.Reconcile());
@@ -101,7 +102,7 @@ class DegradedConditionsTest {
     }
 
     @Test
-    void leavesAVoterThatAnotherHandHasAddedToAPerson() {
+    void leavesVoterAddedOutsideQuorateToOperator() {
         var refusal = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY, HEALTHY).refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.TOO_MANY_VOTERS);
@@ -109,8 +110,8 @@ class DegradedConditionsTest {
     }
 
     @Test
-    void showsAMemberThatRunsOtherwiseThanItShould() {
-        var drift = new Signs(OptionalLong.empty(), "", List.of("--debug=true is not asked for"));
+    void reportsFlagDrift() {
+        var drift = new Signs(OptionalLong.empty(), "", List.of("--debug=true is not in the spec"));
         var refusal = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).showing(2, drift).refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.DRIFT);
@@ -119,19 +120,19 @@ class DegradedConditionsTest {
     }
 
     @Test
-    void showsAMemberThatRunsAnotherEtcd() {
+    void reportsVersionDrift() {
         var shape = Shape.of(HEALTHY, HEALTHY, HEALTHY);
         var refusal = WatchedCluster.of(shape).wanted(shape.on("3.6.11").spec(3)).refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.DRIFT);
-        assertThat(refusal.hazard()).contains("it is etcd 3.6.16, not 3.6.11");
+        assertThat(refusal.hazard()).contains("etcd version is 3.6.16, expected 3.6.11");
         assertThat(refusal.remedy())
-                .startsWith("write version: 3.6.16 into clusters/c/cluster.yaml")
+                .startsWith("set version: 3.6.16 in $QUORATE_HOME/clusters/c/cluster.yaml")
                 .doesNotContain("restart");
     }
 
     @Test
-    void showsAMemberThatServesAndHasNoRecordHere() {
+    void reportsHealthyMemberWithoutIdentityRecord() {
         var refusal =
                 WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY)
                         .host(
@@ -148,13 +149,13 @@ class DegradedConditionsTest {
                         .refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.IDENTITY_MISMATCH);
-        assertThat(refusal.hazard()).startsWith("c-2 serves");
+        assertThat(refusal.hazard()).startsWith("c-2 is healthy");
         assertThat(refusal.remedy()).isEqualTo("quorate member replace c-2 -c c");
     }
 
     @Test
-    void namesAMemberThatRunsTwice() {
-        var copy = new HostView.Trouble(true, false, "what is there is the data of member 7");
+    void reportsDuplicateMember() {
+        var copy = new HostView.Trouble(true, false, "the directory contains the data of member 7");
         var refusal =
                 WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY)
                         .frozen(2)
@@ -164,15 +165,16 @@ class DegradedConditionsTest {
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.DUPLICATE_MEMBER);
         assertThat(refusal.hazard()).contains("c-2", "the data of member 7");
-        assertThat(refusal.remedy()).startsWith("quorate member stop c-2 -c c; then: ");
+        assertThat(refusal.remedy())
+                .startsWith("quorate member stop c-2 -c c\nquorate member replace");
     }
 
     @Test
-    void showsWhoseRecordLiesWhereAMembersOwnShould() {
+    void reportsForeignIdentityRecordOnMembersHost() {
         var others =
                 new DataOwner(
                         false,
-                        "a record that cannot be read",
+                        "an unreadable identity record",
                         "",
                         "",
                         Optional.empty(),
@@ -193,6 +195,6 @@ class DegradedConditionsTest {
                         .refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.IDENTITY_MISMATCH);
-        assertThat(refusal.hazard()).contains("a record that cannot be read");
+        assertThat(refusal.hazard()).contains("an unreadable identity record");
     }
 }

@@ -49,30 +49,30 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// Learners get their vote, are taken back or are left to whoever added them.
+/// Tests when learners are promoted, removed or left to the operator who added them.
 class LearnerPlannerTest {
     private static final Intent CONVERGE = new Intent.Reconcile();
 
     @Test
-    void givesALearnerItsVoteOnlyWhereOneIsMissing() {
+    void promotesLearnerOnlyWhenVoterIsMissing() {
         assertThat(WatchedCluster.of(HEALTHY, HEALTHY, LEARNER).step())
                 .isInstanceOf(PromoteLearner.class);
     }
 
     @Test
-    void givesALearnerItsVoteWhenItHasCaughtUp() {
+    void promotesLearnerThatHasCaughtUp() {
         assertThat(first(Shape.of(HEALTHY, HEALTHY, LEARNER).decide(CONVERGE, 3)))
                 .isInstanceOf(PromoteLearner.class);
     }
 
     @Test
-    void waitsForALearnerThatIsBehind() {
+    void waitsForLaggingLearner() {
         assertThat(Shape.of(HEALTHY, HEALTHY, LAGGING).decide(CONVERGE, 3))
                 .isInstanceOf(Wait.class);
     }
 
     @Test
-    void startsALearnerOnceMoreThatHasItsDataAndMissedItsOwnName() {
+    void restartsLearnerThatMissedItsPublishEntry() {
         var soon = Shape.NOW.plusSeconds(1);
 
         assertThat(first(silentLearner("c-3", Shape.INDEX, 1, soon)))
@@ -86,9 +86,9 @@ class LearnerPlannerTest {
                 .allSatisfy(decision -> assertThat(decision).isInstanceOf(Wait.class));
     }
 
-    /// @param name that it has told the others
-    /// @param logEnd what it has on its disk
-    /// @param starts how often it was started
+    /// @param name the name that the learner has published
+    /// @param logEnd the last index in its log on disk
+    /// @param starts the number of times it was started
     private static Decision silentLearner(String name, long logEnd, int starts, Instant now) {
         var shape = Shape.of(HEALTHY, HEALTHY, LEARNER);
         var view = shape.view();
@@ -135,7 +135,7 @@ class LearnerPlannerTest {
     }
 
     @Test
-    void takesALearnerBackThatDoesNotCatchUpInTime() {
+    void removesLearnerThatDoesNotCatchUpInTime() {
         var shape = Shape.of(HEALTHY, HEALTHY, LAGGING);
         var late = Shape.NOW.plus(Duration.ofHours(2));
 
@@ -146,7 +146,7 @@ class LearnerPlannerTest {
     }
 
     @Test
-    void namesALearnerThatNoJournalExplainsAndNeverPromotesIt() {
+    void reportsUnexpectedLearnerAndNeverPromotesIt() {
         var shape = Shape.of(HEALTHY, HEALTHY, LEARNER);
         var asking = shape.asking(CONVERGE);
         var unexplained =
@@ -160,7 +160,7 @@ class LearnerPlannerTest {
     }
 
     @Test
-    void promotesAStrayLearnerThatAPersonNames() {
+    void promotesUnexpectedLearnerOnRequest() {
         var shape = Shape.of(HEALTHY, HEALTHY, LEARNER);
         var asking = shape.asking(new Intent.Promote(id(3)));
         var unexplained =
@@ -172,14 +172,14 @@ class LearnerPlannerTest {
     }
 
     @Test
-    void takesBackALearnerOfAGrowthThatIsNoLongerWanted() {
+    void removesLearnerOfCanceledScaleUp() {
         var decision = Shape.of(HEALTHY, HEALTHY, HEALTHY, LEARNER).decide(CONVERGE, 1);
 
         assertThat(first(decision)).isEqualTo(new RemoveMember(id(4), "c-4"));
     }
 
     @Test
-    void finishesALearnerBeforeItAddsTheNext() {
+    void promotesLearnerBeforeAddingTheNext() {
         var preview = Shape.of(HEALTHY, HEALTHY, LEARNER).with(4).preview(CONVERGE, 5);
 
         assertThat(steps(preview).getFirst()).isEqualTo("PromoteLearner");
@@ -187,7 +187,7 @@ class LearnerPlannerTest {
     }
 
     @Test
-    void takesALearnerBackWhosePlaceHasOlderData() {
+    void removesLearnerWhoseHostHasOlderData() {
         var permit =
                 new DataOwner(true, "c-3", "run-1", "c-3", Optional.of(id(3)), Stage.PERMITTED);
         var cluster =
@@ -208,18 +208,18 @@ class LearnerPlannerTest {
     }
 
     @Test
-    void removesALateLearnerThatNobodyStartedAndNeverPromotesIt() {
+    void removesUnexpectedLearnerThatNeverStarted() {
         var cluster = withStray("");
 
         assertThat(cluster.ailing(9, Kind.UNSTARTED, Duration.ofSeconds(5)).idle().reason())
-                .contains("0000000000000009", "stray");
+                .contains("0000000000000009", "unexpected learner");
         assertThat(cluster.ailing(9, Kind.UNSTARTED, Duration.ofSeconds(61)).step())
                 .isEqualTo(new RemoveMember(id(9), "0000000000000009"));
     }
 
-    /// The one before it was removed by the same hand.
+    /// The previous member was also removed outside Quorate.
     @Test
-    void takesWhatAnotherHasLeftForNoSignThatALateLearnerWasStarted() {
+    void doesNotTreatPreviousMembersDataAsLearnerStart() {
         var left = Shape.of(HEALTHY, HEALTHY, HEALTHY, DEAD).view().hosts().get(3);
         var cluster = withStray("").host(4, _ -> left);
 
@@ -228,15 +228,15 @@ class LearnerPlannerTest {
     }
 
     @Test
-    void namesALearnerThatAnotherHandRunsAndLeavesIt() {
+    void reportsButKeepsLearnerStartedOutsideQuorate() {
         var cluster = withStray("theirs").ailing(9, Kind.LEARNING, Duration.ofDays(1));
 
         assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.STRAY_LEARNER);
     }
 
-    /// etcd lets nobody change members beside a learner that takes long.
+    /// A slow learner blocks other membership changes in etcd.
     @Test
-    void saysWhoIsLostBesideALearnerThatAnotherHandRuns() {
+    void reportsLostMemberWhileUnexpectedLearnerRuns() {
         var cluster = withStray("theirs", WIPED).ailing(2, Kind.DATA_LOST, Duration.ofSeconds(11));
 
         assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.STRAY_LEARNER);
@@ -250,9 +250,10 @@ class LearnerPlannerTest {
                                                         .contains("remove c-2")));
     }
 
-    /// It tells its name once it has all data, which takes longer than a minute when there is much.
+    /// A learner publishes its name only after the transfer, which takes over a minute for a large
+    /// database.
     @Test
-    void leavesALearnerThatAnotherHandHasStartedAndThatHasNoNameYet() {
+    void keepsUnnamedLearnerStartedOutsideQuorate() {
         var started = startedByHand(withStray(""), Shape.INDEX);
 
         assertThat(started.ailing(9, Kind.IDENTITY_MISMATCH, Duration.ofDays(1)).refusal().code())
@@ -260,7 +261,7 @@ class LearnerPlannerTest {
     }
 
     @Test
-    void promotesALearnerThatAPersonStartedByHandAndNamesAndNeverTakesItAway() {
+    void promotesManuallyStartedLearnerOnRequestAndNeverRemovesIt() {
         var late = Shape.NOW.plusSeconds(3_600);
         var ready = startedByHand(withStray("theirs"), Shape.INDEX);
         var behind = startedByHand(withStray("theirs"), 10);
@@ -285,7 +286,7 @@ class LearnerPlannerTest {
         return new Planner().decide(cluster.spec(), cluster.view(), asking, now);
     }
 
-    /// There is its data and no record of it.
+    /// Gives the learner data but no identity record.
     private static WatchedCluster startedByHand(WatchedCluster cluster, long index) {
         var said =
                 new Answered(
@@ -318,7 +319,7 @@ class LearnerPlannerTest {
                                 said));
     }
 
-    /// Three healthy members, and a learner that no journal explains.
+    /// Returns three healthy members and a learner that is not in the journal.
     private static WatchedCluster withStray(String name) {
         return withStray(name, HEALTHY);
     }

@@ -40,7 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Voters are replaced, removed and added in an order in which none is missed.
+/// Tests that voters are replaced, removed and added in an order that preserves quorum.
 class MembershipPlannerTest {
     private static final Intent CONVERGE = new Intent.Reconcile();
 
@@ -48,32 +48,32 @@ class MembershipPlannerTest {
         return new Intent.Replace(new MemberId(id), Optional.empty());
     }
 
-    /// One that somebody had removed already, where more voters are left than are wanted.
+    /// The named member is already gone, and there are still more voters than desired.
     @Test
-    void toRemoveOneTakesNobodyElse() {
+    void removesOnlyTheNamedMember() {
         var decision = Shape.of(HEALTHY, HEALTHY, HEALTHY).decide(new Intent.Remove(id(9)), 2);
 
         assertThat(decision).isInstanceOf(Converged.class);
     }
 
     @Test
-    void replacesALostMemberOfThreeByRemovingItFirst() {
+    void replacesLostMemberOfThreeByRemovingFirst() {
         var preview = Shape.of(HEALTHY, HEALTHY, WIPED).with(1).preview(replace(3), 3);
 
         assertThat(steps(preview))
                 .containsExactly(
                         "RemoveMember",
-                        "SetAside",
+                        "QuarantineData",
                         "AddLearner",
-                        "PermitMember",
+                        "PrepareHost",
                         "StartMember",
-                        "LatchMember",
+                        "RecordMemberId",
                         "PromoteLearner");
         assertThat(preview.end()).isInstanceOf(Converged.class);
     }
 
     @Test
-    void replacesALostMemberOfFiveByAddingFirstWhereEtcdAdmitsIt() {
+    void replacesLostMemberOfFiveByAddingFirstIfEtcdAllows() {
         var preview =
                 Shape.of(HEALTHY, HEALTHY, HEALTHY, HEALTHY, WIPED).with(1).preview(replace(5), 5);
 
@@ -82,7 +82,7 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void replacesALostMemberOfFiveByRemovingFirstOnAnOlderEtcd() {
+    void replacesLostMemberOfFiveByRemovingFirstOnOlderEtcd() {
         for (var version : List.of("3.4.23", "3.5.29", "3.6.10")) {
             var preview =
                     Shape.of(HEALTHY, HEALTHY, HEALTHY, HEALTHY, WIPED)
@@ -95,7 +95,7 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void removesBothLostMembersOfFiveBeforeItAddsAny() {
+    void removesBothLostMembersOfFiveBeforeAddingAny() {
         var preview =
                 Shape.of(HEALTHY, HEALTHY, HEALTHY, WIPED, WIPED).with(2).preview(CONVERGE, 5);
 
@@ -105,7 +105,7 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void givesAServingMemberItsSuccessorBeforeItGoes() {
+    void promotesReplacementBeforeRemovingHealthyMember() {
         var preview = Shape.of(HEALTHY, HEALTHY, HEALTHY).with(1).preview(replace(2), 3);
 
         var order = steps(preview);
@@ -115,7 +115,7 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void givesAnOnlyVoterItsSuccessorBeforeItGoes() {
+    void promotesReplacementBeforeRemovingOnlyVoter() {
         var preview = Shape.of(HEALTHY).with(1).preview(replace(1), 1);
 
         assertThat(steps(preview))
@@ -124,7 +124,7 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void copiesNoDataOfAMemberThatIsBeingReplaced() {
+    void doesNotCopyDataFromMemberBeingReplaced() {
         var preview = Shape.of(HEALTHY, HEALTHY, HEALTHY).with(1).preview(replace(1), 3);
 
         assertThat(steps(preview)).startsWith("MoveLeader", "AddLearner");
@@ -132,30 +132,30 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void replacesAServingMemberInItsOwnPlaceWhenNoHostIsFree() {
+    void replacesHealthyMemberInPlaceWhenNoHostIsFree() {
         var preview = Shape.of(HEALTHY, HEALTHY, HEALTHY).preview(replace(2), 3);
 
         assertThat(steps(preview))
-                .startsWith("RemoveMember", "StopMember", "SetAside", "AddLearner");
+                .startsWith("RemoveMember", "StopMember", "QuarantineData", "AddLearner");
         assertThat(preview.end()).isInstanceOf(Converged.class);
     }
 
     @Test
-    void movesTheLeadershipBeforeTheLeaderIsRemoved() {
+    void transfersLeadershipBeforeRemovingLeader() {
         var preview = Shape.of(HEALTHY, HEALTHY, HEALTHY).preview(replace(1), 3);
 
         assertThat(steps(preview)).startsWith("MoveLeader", "RemoveMember");
     }
 
     @Test
-    void doesNotRemoveAHealthyVoterWhileAnotherIsBad() {
+    void refusesRemovalThatWouldLoseQuorum() {
         var decision = Shape.of(HEALTHY, HEALTHY, UNKNOWN).decide(new Intent.Remove(id(2)), 2);
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.QUORUM_MARGIN);
     }
 
     @Test
-    void growsOneLearnerAtATime() {
+    void scalesUpOneLearnerAtATime() {
         var preview = Shape.of(HEALTHY).with(4).preview(CONVERGE, 5);
 
         var added = 0;
@@ -172,7 +172,7 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void growsOntoTheHostThatWasNamed() {
+    void addsMemberOnRequestedHost() {
         var named = new Intent.Reconcile(Optional.of("h5"));
 
         var preview = Shape.of(HEALTHY, HEALTHY, HEALTHY).with(3).preview(named, 4);
@@ -183,16 +183,16 @@ class MembershipPlannerTest {
         assertThat(preview.end()).isInstanceOf(Converged.class);
     }
 
-    /// Nothing is left of the second of five, which still is in the member list.
+    /// Empties the host of the second member, which remains in the member list.
     private static ClusterView emptied(Shape shape) {
         var hosts = new ArrayList<>(shape.view().hosts());
         hosts.set(1, Shape.vacant(2));
         return new ClusterView(Shape.NOW, shape.view().membership(), hosts);
     }
 
-    /// etcd has its peer URL already.
+    /// etcd would reject the duplicate peer URL.
     @Test
-    void addsNoMemberOnTheHostOfOneOfWhichNothingIsLeft() {
+    void doesNotAddMemberOnEmptyHostOfExistingMember() {
         var shape = Shape.of(HEALTHY, HEALTHY, HEALTHY, HEALTHY, HEALTHY).with(1);
         var asking = shape.asking(new Intent.Reconcile(Optional.of("h2")));
 
@@ -204,7 +204,7 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void removesAMemberFirstWhoseOwnHostIsToCarryTheNext() {
+    void removesMemberFirstWhenItsHostIsReused() {
         var shape = Shape.of(HEALTHY, HEALTHY, HEALTHY, HEALTHY, HEALTHY).with(1);
         var asking = shape.asking(new Intent.Replace(id(2), Optional.of("h2")));
 
@@ -218,7 +218,7 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void waitsForAnOnlyVoterThatIsSlowToAnswerBeforeItGrows() {
+    void waitsForSlowOnlyVoterBeforeScalingUp() {
         var shape = Shape.of(HEALTHY).with(2);
         var hosts =
                 shape.view().hosts().stream()
@@ -241,7 +241,7 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void addsNoMemberOnAnOlderEtcdWhileAVoterIsDown() {
+    void doesNotAddMemberOnOlderEtcdWhileVoterIsDown() {
         var decision =
                 Shape.of(HEALTHY, HEALTHY, HEALTHY, UNKNOWN)
                         .with(1)
@@ -252,7 +252,7 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void namesTheVoterThatKeepsEtcdFromAddingAnotherForTooLong() {
+    void namesVoterThatBlocksAdditionOnTimeout() {
         var shape = Shape.of(HEALTHY, HEALTHY, HEALTHY, UNKNOWN).with(1).on("3.4.23");
         var later = Shape.NOW.plus(PlanContext.PATIENCE);
 
@@ -264,7 +264,7 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void addsNoFourthLearnerWhereThreeDidNotStay() {
+    void stopsAddingLearnersAfterThreeFailures() {
         var shape = Shape.of(HEALTHY, HEALTHY).with(1);
         var joins = Map.of("h3", 3);
         var open = new OpenOperation("op-1", CONVERGE, Shape.NOW, Shape.NOW, Map.of(), joins);
@@ -277,13 +277,13 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void takesTheUnhealthyVoterOutFirstWhenItShrinks() {
+    void removesUnhealthyVoterFirstWhenScalingDown() {
         assertThat(first(Shape.of(HEALTHY, UNKNOWN, HEALTHY, HEALTHY, HEALTHY).decide(CONVERGE, 3)))
                 .isEqualTo(new RemoveMember(id(2), "c-2"));
     }
 
     @Test
-    void takesTheNewestVoterOutWhenAllAreHealthyAndNeverTheLeader() {
+    void removesNewestFollowerWhenAllAreHealthy() {
         var shape = Shape.of(HEALTHY, HEALTHY, HEALTHY, HEALTHY, HEALTHY);
 
         assertThat(first(shape.decide(CONVERGE, 3))).isEqualTo(new RemoveMember(id(5), "c-5"));
@@ -291,7 +291,7 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void shrinksToOneWithoutEverLosingTheQuorum() {
+    void scalesDownToOneWithoutLosingQuorum() {
         var preview = Shape.of(HEALTHY, HEALTHY, HEALTHY, HEALTHY, HEALTHY).preview(CONVERGE, 1);
 
         assertThat(preview.end()).isInstanceOf(Converged.class);
@@ -300,7 +300,7 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void doesNotRemoveTheOnlyVoter() {
+    void refusesToRemoveOnlyVoter() {
         for (var intent : List.of(new Intent.Remove(id(1)), replace(1))) {
             assertThat(Shape.of(HEALTHY).decide(intent, 1))
                     .isInstanceOfSatisfying(
@@ -316,7 +316,7 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void keepsAMemberThatWasSeenAheadOfAllOthers() {
+    void keepsMemberThatWasAheadOfAllOthers() {
         var shape = Shape.of(HEALTHY, HEALTHY, WIPED);
         var asking = shape.asking(replace(3));
         var ahead =
@@ -333,12 +333,12 @@ class MembershipPlannerTest {
         assertThat(decision)
                 .asString()
                 .contains(
-                        "was seen at index %d, and the members that are left are at %d"
+                        "had applied index %d, and the remaining members are at index %d"
                                 .formatted(Shape.INDEX + 1, Shape.INDEX));
     }
 
     @Test
-    void neverUsesAMemberNameTwice() {
+    void neverReusesMemberName() {
         var preview = Shape.of(HEALTHY, HEALTHY, WIPED).preview(replace(3), 3);
 
         assertThat(preview.steps())
@@ -348,7 +348,7 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void tellsAJoinerExactlyTheMembersThereAre() {
+    void startsJoiningMemberWithCurrentMemberList() {
         var preview = Shape.of(HEALTHY, HEALTHY).with(1).preview(CONVERGE, 3);
 
         assertThat(preview.steps())
@@ -364,10 +364,10 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void permitsAndLatchesEachNewMember() {
+    void preparesHostAndRecordsIdForEachNewMember() {
         var preview = Shape.of(HEALTHY).with(2).preview(CONVERGE, 3);
 
-        assertThat(steps(preview)).filteredOn("PermitMember"::equals).hasSize(2);
+        assertThat(steps(preview)).filteredOn("PrepareHost"::equals).hasSize(2);
         assertThat(preview.steps())
                 .filteredOn(proceed -> proceed.step() instanceof PrepareHost)
                 .allSatisfy(proceed -> assertThat(((PrepareHost) proceed.step()).id()).isPresent());
@@ -377,7 +377,7 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void setsTheDataOfARemovedMemberAside() {
+    void quarantinesDataOfRemovedMember() {
         var preview =
                 Shape.of(HEALTHY, HEALTHY, HEALTHY, HEALTHY).preview(new Intent.Remove(id(4)), 3);
 
@@ -385,9 +385,9 @@ class MembershipPlannerTest {
                 .isEqualTo(new QuarantineData("h4", "c-4", "removed"));
     }
 
-    /// The data there cannot be set aside either.
+    /// The data on such a disk cannot be quarantined.
     @Test
-    void aDiskThatIsDeadOrReadOnlyKeepsNobodyFromTheNextHost() {
+    void failedOrReadOnlyDiskDoesNotBlockReplacementOnSpareHost() {
         var shape = Shape.of(HEALTHY, DEAD, HEALTHY).with(1);
         var cluster = WatchedCluster.of(shape);
 
@@ -401,16 +401,16 @@ class MembershipPlannerTest {
                     .containsExactly(
                             "RemoveMember",
                             "AddLearner",
-                            "PermitMember",
+                            "PrepareHost",
                             "StartMember",
-                            "LatchMember",
+                            "RecordMemberId",
                             "PromoteLearner");
             assertThat(preview.end()).isInstanceOf(Converged.class);
         }
     }
 
     @Test
-    void takesNobodyOutBeforeThereIsAPlaceForTheNext() {
+    void refusesReplacementWithoutHostForNewMember() {
         var shape = Shape.of(HEALTHY, DEAD, HEALTHY);
         var cluster = WatchedCluster.of(shape);
 
@@ -433,7 +433,7 @@ class MembershipPlannerTest {
         }
     }
 
-    /// Its record lies beside it, and tells whose it is.
+    /// Makes the data unreadable while the identity record stays readable.
     private static HostView unreadable(HostView at) {
         return new HostView(
                 at.host(),
@@ -446,7 +446,7 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void saysWhichHostIsMissingWhenThereIsNoneLeft() {
+    void refusesToScaleUpWithoutFreeHost() {
         assertThat(refusal(Shape.of(HEALTHY).decide(CONVERGE, 3)))
                 .isEqualTo(ErrorCode.NO_FREE_HOST);
     }

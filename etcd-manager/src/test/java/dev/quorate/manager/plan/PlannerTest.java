@@ -33,13 +33,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Rules of the planner as sentences. Those for learners, for the number of voters and for what a
-/// person starts and stops have tests of their own.
+/// Tests the planner's general rules. Learners, membership changes and process control have their
+/// own tests.
 class PlannerTest {
     private static final Intent CONVERGE = new Intent.Reconcile();
 
     @Test
-    void doesNothingWhenNothingIsAsked() {
+    void doesNothingWithoutOperation() {
         var shape = Shape.of(HEALTHY, DEAD, WIPED);
         var idle = new ClusterHistory(Optional.empty(), List.of(), Map.of(), 3, "run-1");
 
@@ -49,27 +49,27 @@ class PlannerTest {
     }
 
     @Test
-    void isContentWithAHealthyClusterOfTheWantedSize() {
+    void convergesWhenClusterIsHealthyAndMatchesSpec() {
         assertThat(Shape.of(HEALTHY, HEALTHY, HEALTHY).decide(CONVERGE, 3))
                 .isInstanceOf(Converged.class);
     }
 
     @Test
-    void startsAnIntactMemberBeforeAnythingElse() {
+    void startsIntactMemberFirst() {
         assertThat(first(Shape.of(HEALTHY, HEALTHY, DEAD).decide(CONVERGE, 5)))
                 .isInstanceOfSatisfying(
                         StartMember.class, start -> assertThat(start.host()).isEqualTo("h3"));
     }
 
     @Test
-    void startsIntactMembersWithoutAQuorum() {
+    void startsIntactMembersWithoutQuorum() {
         assertThat(first(Shape.of(HEALTHY, DEAD, WIPED).decide(CONVERGE, 3)))
                 .isInstanceOfSatisfying(
                         StartMember.class, start -> assertThat(start.host()).isEqualTo("h2"));
     }
 
     @Test
-    void startsAllMembersAfterAPowerCutAndNeverFoundsANewCluster() {
+    void startsAllMembersAfterPowerLossWithoutBootstrapping() {
         var preview = Shape.of(DEAD, DEAD, DEAD).preview(CONVERGE, 3);
 
         assertThat(steps(preview)).startsWith("StartMember", "StartMember", "StartMember");
@@ -80,7 +80,7 @@ class PlannerTest {
     }
 
     @Test
-    void neverStartsAMemberWhoseDataIsGone() {
+    void neverStartsMemberWhoseDataIsMissing() {
         for (var wanted : List.of(1, 3, 5)) {
             var preview = Shape.of(HEALTHY, HEALTHY, WIPED).with(3).preview(CONVERGE, wanted);
 
@@ -92,7 +92,7 @@ class PlannerTest {
     }
 
     @Test
-    void givesUpAClusterWhoseMajorityIsLostAndSaysHowToGoOn() {
+    void reportsLostQuorumAndSuggestsRestore() {
         var decision = Shape.of(HEALTHY, WIPED, WIPED).decide(CONVERGE, 3);
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.QUORUM_LOST);
@@ -101,43 +101,43 @@ class PlannerTest {
     }
 
     @Test
-    void countsAnUnknownMemberAsFailed() {
+    void countsUnknownMemberAsFailed() {
         assertThat(Shape.of(HEALTHY, HEALTHY, UNKNOWN).view().quorum().tolerate()).isZero();
     }
 
     @Test
-    void doesNotCountLearnersForTheQuorum() {
+    void doesNotCountLearnersTowardQuorum() {
         assertThat(Shape.of(HEALTHY, LEARNER, LEARNER).view().quorum().voters()).isOne();
     }
 
     @Test
-    void aPlanInventsNoIdForWhatEtcdHasYetToName() {
+    void previewHidesPlaceholderIds() {
         var preview = Shape.of(HEALTHY, HEALTHY, HEALTHY).with(2).preview(CONVERGE, 5);
 
         assertThat(preview.steps())
                 .extracting(proceed -> PlanPreview.summary(proceed.step()))
-                .contains("latch c-4 under the id that etcd gives it")
-                .noneMatch(summary -> summary.matches("latch .* as member .*"));
+                .contains("record the member ID of c-4")
+                .noneMatch(summary -> summary.matches("record the member ID of .* \\(.*"));
         assertThat(PlanPreview.summary(new RecordMemberId("h1", "c-1", id(1), Shape.CLUSTER)))
-                .isEqualTo("latch c-1 as member 0000000000000001");
+                .isEqualTo("record the member ID of c-1 (0000000000000001)");
     }
 
     @Test
-    void givesUpAMemberThatEndsEachTimeItIsStarted() {
+    void refusesToRestartCrashLoopingMember() {
         var decision = afterStarts(Shape.of(HEALTHY, HEALTHY, DEAD), Map.of("h3", 3));
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.CRASH_LOOP);
     }
 
     @Test
-    void startsTheOthersAlthoughOneEndsEachTime() {
+    void startsOtherMembersWhileOneIsCrashLooping() {
         var decision = afterStarts(Shape.of(DEAD, DEAD, DEAD), Map.of("h1", 3));
 
         assertThat(first(decision))
                 .isEqualTo(new StartMember("h2", "c-2", new PlanStep.StartMode.Resume()));
     }
 
-    /// What comes next when members were started so often in the same operation.
+    /// Returns the next decision after the given numbers of starts in the same operation.
     private static Decision afterStarts(Shape shape, Map<String, Integer> starts) {
         var asked = shape.asking(CONVERGE).open().orElseThrow();
         var open =
@@ -148,7 +148,7 @@ class PlannerTest {
     }
 
     @Test
-    void movesTheLeadershipToTheMemberThatIsNamed() {
+    void transfersLeadershipToNamedMember() {
         var move = new Intent.MoveLeader(id(1), Optional.of(id(3)));
 
         assertThat(first(Shape.of(HEALTHY, HEALTHY, HEALTHY).decide(move, 3)))
@@ -156,16 +156,16 @@ class PlannerTest {
     }
 
     @Test
-    void isContentOnceTheLeadershipHasLeftTheOldLeader() {
+    void convergesOnceLeaderHasChanged() {
         var move = new Intent.MoveLeader(id(2), Optional.empty());
 
         assertThat(Shape.of(HEALTHY, HEALTHY, HEALTHY).decide(move, 3))
                 .isInstanceOf(Converged.class);
     }
 
-    /// The one that they name was removed a moment ago.
+    /// The members still report a leader that was just removed.
     @Test
-    void movesNoLeadershipWhileNobodySaysWhoLeads() {
+    void refusesLeadershipTransferWithoutKnownLeader() {
         var shape = Shape.of(HEALTHY, HEALTHY, HEALTHY);
         var view = shape.view();
         var list = view.membership().orElseThrow();
@@ -180,7 +180,7 @@ class PlannerTest {
     }
 
     @Test
-    void movesTheLeadershipToNobodyWhoDoesNotServe() {
+    void refusesLeadershipTransferToUnhealthyMember() {
         var toTheThird = new Intent.MoveLeader(id(1), Optional.of(id(3)));
         var toAnybody = new Intent.MoveLeader(id(1), Optional.empty());
 
@@ -191,10 +191,15 @@ class PlannerTest {
     }
 
     @Test
-    void stopsAllMembersBeforeItSetsAnyDataAside() {
+    void stopsAllMembersBeforeQuarantiningData() {
         var preview = Shape.of(HEALTHY, HEALTHY, DEAD).preview(new Intent.Destroy(), 3);
 
         assertThat(steps(preview))
-                .containsExactly("StopMember", "StopMember", "SetAside", "SetAside", "SetAside");
+                .containsExactly(
+                        "StopMember",
+                        "StopMember",
+                        "QuarantineData",
+                        "QuarantineData",
+                        "QuarantineData");
     }
 }

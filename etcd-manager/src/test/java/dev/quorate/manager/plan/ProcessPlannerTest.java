@@ -34,10 +34,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// What a person starts, stops and restarts.
+/// Tests the start, stop and restart operations.
 class ProcessPlannerTest {
     @Test
-    void restartsOneMemberAfterTheOtherTheLeaderAfterItsHandOver() {
+    void transfersLeadershipBeforeRestartingLeader() {
         var hosts = List.of("h1", "h2", "h3");
         var shape = Shape.of(HEALTHY, HEALTHY, HEALTHY);
 
@@ -47,30 +47,30 @@ class ProcessPlannerTest {
     }
 
     @Test
-    void doesNotRestartTheOnlyVoterUnaskedAndSaysHowToAsk() {
+    void refusesToRestartOnlyVoterAndSuggestsOverride() {
         var decision = Shape.of(HEALTHY).decide(new Intent.Restart(List.of("h1"), false), 1);
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.QUORUM_MARGIN);
         assertThat(((Refuse) decision).remedy())
-                .startsWith("if that outage is meant: quorate member restart c-1 -c c --override");
+                .startsWith("quorate member restart c-1 -c c --override");
     }
 
     @Test
-    void restartsTheOnlyVoterWhenItsOutageIsAccepted() {
+    void restartsOnlyVoterWhenOutageIsAccepted() {
         var restart = new Intent.Restart(List.of("h1"), true);
 
         assertThat(first(Shape.of(HEALTHY).decide(restart, 1))).isInstanceOf(StopMember.class);
     }
 
-    /// To accept the outage of one is not to accept that of all at once.
+    /// Accepting an outage does not mean stopping all members at once.
     @Test
-    void theNextIsNotStoppedBeforeTheFirstServesAgainWhateverIsAccepted() {
+    void waitsForRestartedMemberEvenWhenOutageIsAccepted() {
         assertThat(afterRestartOfTheFirst(Shape.of(BEHIND, HEALTHY, HEALTHY)))
                 .isInstanceOf(Wait.class);
     }
 
     @Test
-    void whereNobodyServesAllAreRestartedWhenThatIsAccepted() {
+    void restartsAllMembersWhenNoneIsHealthyAndOutageIsAccepted() {
         var next = afterRestartOfTheFirst(Shape.of(BEHIND, BEHIND, BEHIND));
 
         assertThat(first(next)).isEqualTo(new StopMember("h2", "c-2"));
@@ -80,7 +80,7 @@ class ProcessPlannerTest {
         return afterStart("h1", new Intent.Restart(List.of("h1", "h2", "h3"), true), shape);
     }
 
-    /// What comes next once the restart has started the member on this host again.
+    /// Returns the next decision after the member on this host has been restarted.
     private static Decision afterStart(String host, Intent.Restart restart, Shape shape) {
         var asked = shape.asking(restart);
         var started = new OpenOperation("op-1", restart, Shape.NOW, Shape.NOW, Map.of(host, 1));
@@ -95,9 +95,9 @@ class ProcessPlannerTest {
         return new Planner().decide(shape.spec(3), shape.view(), history, Shape.NOW);
     }
 
-    /// Its member has been replaced, and what is left there cannot be set aside.
+    /// The host's member was replaced, and its remains cannot be quarantined.
     @Test
-    void aDeadDiskWithoutAMemberKeepsNobodyFromBeingRestarted() {
+    void failedDiskWithoutMemberDoesNotBlockRestart() {
         var shape = Shape.of(HEALTHY, HEALTHY, HEALTHY).with(1);
         var view = WatchedCluster.of(shape).hanging(4).view();
         var restart = new Intent.Restart(List.of("h4", "h1", "h2", "h3"), false);
@@ -108,7 +108,7 @@ class ProcessPlannerTest {
     }
 
     @Test
-    void restartsNobodyTwiceWhoSeemsToHaveStartedBeforeItWasAsked() {
+    void doesNotRestartMemberTwiceWhenItsStartTimeLooksOld() {
         var shape = Shape.of(HEALTHY, HEALTHY, HEALTHY);
         var restart = new Intent.Restart(List.of("h2"), false);
 
@@ -117,7 +117,7 @@ class ProcessPlannerTest {
     }
 
     @Test
-    void doesNotStopAMemberThatTheQuorumNeeds() {
+    void refusesStopThatWouldLoseQuorum() {
         var stop = new Intent.Stop(List.of("h2"), false);
 
         assertThat(refusal(Shape.of(HEALTHY, HEALTHY, DEAD).decide(stop, 3)))
@@ -125,7 +125,7 @@ class ProcessPlannerTest {
     }
 
     @Test
-    void stopsNobodyWhileNoMemberSaysWhoTheVotersAre() {
+    void refusesStopWithoutMemberList() {
         var shape = Shape.of(HEALTHY, HEALTHY, HEALTHY);
         var silent = new ClusterView(Shape.NOW, Optional.empty(), shape.view().hosts());
         var hosts = List.of("h1");
@@ -149,7 +149,7 @@ class ProcessPlannerTest {
     }
 
     @Test
-    void refusesToStartAMemberWhoseDataIsGone() {
+    void refusesToStartMemberWhoseDataIsMissing() {
         var decision = Shape.of(HEALTHY, HEALTHY, WIPED).decide(new Intent.Start(List.of("h3")), 3);
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.DATA_LOST);
@@ -157,7 +157,7 @@ class ProcessPlannerTest {
     }
 
     @Test
-    void callsNoDataLostWhoseVolumeIsNotMounted() {
+    void reportsUnmountedVolumeInsteadOfDataLoss() {
         var shape = Shape.of(HEALTHY, HEALTHY, WIPED);
         var away = new HostView.Signs(OptionalLong.empty(), "it is on device 7:1", List.of());
         var start = new Intent.Start(List.of("h3"));
@@ -166,16 +166,16 @@ class ProcessPlannerTest {
                 .isEqualTo(ErrorCode.VOLUME_MISSING);
     }
 
-    /// Nobody is replaced without one.
+    /// A replacement requires quorum.
     @Test
-    void leadsToARestoreWhereTheQuorumIsGoneWithTheData() {
+    void suggestsRestoreWhenDataAndQuorumAreLost() {
         var decision = Shape.of(HEALTHY, WIPED, WIPED).decide(new Intent.Start(List.of("h3")), 3);
 
         assertThat(((Refuse) decision).remedy()).contains("quorate restore plan");
     }
 
     @Test
-    void startsNoMemberOfAnotherCluster() {
+    void refusesToStartMemberOfAnotherCluster() {
         var other =
                 new DataOwner(
                         false,
@@ -208,7 +208,7 @@ class ProcessPlannerTest {
     }
 
     @Test
-    void startsAllThatIsIntactBeforeItSaysWhatIsNot() {
+    void startsAllIntactMembersBeforeReportingLostOne() {
         var preview =
                 Shape.of(WIPED, DEAD, DEAD).preview(new Intent.Start(List.of("h1", "h2", "h3")), 3);
 
@@ -216,9 +216,10 @@ class ProcessPlannerTest {
         assertThat(refusal(preview.end())).isEqualTo(ErrorCode.DATA_LOST);
     }
 
-    /// Nobody tells before the others serve whether the cluster still has the member there.
+    /// Until the others are healthy, it is unknown whether that member still belongs to the
+    /// cluster.
     @Test
-    void aReadOnlyDiskKeepsNobodyElseFromBeingStarted() {
+    void readOnlyDiskDoesNotBlockStartingOtherMembers() {
         var shape = Shape.of(DEAD, DEAD, DEAD, DEAD);
         var view = WatchedCluster.of(shape).readOnly(1).view();
         var start = new Intent.Start(List.of("h1", "h2", "h3", "h4"));
@@ -231,9 +232,9 @@ class ProcessPlannerTest {
         }
     }
 
-    /// Its directory alone may be closed to changes: etcd may start there.
+    /// Only the parent directory may be read-only, so etcd may still start.
     @Test
-    void startsAMemberOnAReadOnlyDiskWhereTheQuorumNeedsIt() {
+    void startsMemberOnReadOnlyDiskWhenQuorumNeedsIt() {
         var shape = Shape.of(DEAD, WIPED, DEAD);
         var view = WatchedCluster.of(shape).readOnly(1).view();
         var start = new Intent.Start(List.of("h1", "h2", "h3"));
@@ -245,7 +246,7 @@ class ProcessPlannerTest {
         }
     }
 
-    /// The hosts whose members a plan starts, in its order.
+    /// Lists the hosts whose members the plan starts, in order.
     private static List<String> started(PlanPreview preview) {
         return preview.steps().stream()
                 .map(Decision.Proceed::step)
@@ -255,7 +256,7 @@ class ProcessPlannerTest {
     }
 
     @Test
-    void startsOneOfManyDeadMembersAndSaysHowManyTheQuorumStillNeeds() {
+    void reportsHowManyMoreMembersQuorumNeeds() {
         var preview = Shape.of(DEAD, DEAD, DEAD).preview(new Intent.Start(List.of("h1")), 3);
 
         assertThat(steps(preview)).containsExactly("StartMember");

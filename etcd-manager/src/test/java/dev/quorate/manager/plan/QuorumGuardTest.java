@@ -23,15 +23,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// No step passes that would cost the quorum.
+/// Tests that steps which would lose quorum are refused.
 class QuorumGuardTest {
     @Test
-    void oneThatServesFromDeletedDataIsNotStoppedWhereItCostsTheQuorum() {
+    void refusesToStopNeededMemberWhoseDataWasDeleted() {
         var view =
                 withoutDataOnDisk(Shape.of(Condition.HEALTHY, Condition.HEALTHY, Condition.DEAD));
 
-        var decision =
-                new QuorumGuard("c", view).pass(new StopMember("h2", "c-2"), "it was asked for");
+        var decision = new QuorumGuard("c", view).pass(new StopMember("h2", "c-2"), "requested");
 
         assertThat(decision)
                 .isInstanceOfSatisfying(
@@ -39,9 +38,10 @@ class QuorumGuardTest {
                         refuse -> assertThat(refuse.code()).isEqualTo(ErrorCode.QUORUM_MARGIN));
     }
 
-    /// Two of five read through the quorum: there is a third that the manager does not see.
+    /// Two of five serve linearizable reads, so a third member must be alive that Quorate cannot
+    /// reach.
     @Test
-    void doesNotStopWhoDoesNotAnswerWhileTheQuorumMayRestOnIt() {
+    void refusesToStopUnresponsiveMemberThatQuorumMayDependOn() {
         var view =
                 silent(
                         Shape.of(
@@ -51,8 +51,7 @@ class QuorumGuardTest {
                                 Condition.DEAD,
                                 Condition.DEAD));
 
-        var decision =
-                new QuorumGuard("c", view).pass(new StopMember("h3", "c-3"), "it was asked for");
+        var decision = new QuorumGuard("c", view).pass(new StopMember("h3", "c-3"), "requested");
 
         assertThat(decision)
                 .isInstanceOfSatisfying(
@@ -60,14 +59,13 @@ class QuorumGuardTest {
                         refuse -> assertThat(refuse.code()).isEqualTo(ErrorCode.QUORUM_MARGIN));
     }
 
-    /// As in an election, or while disks are slow.
+    /// This happens during an election or while disks are slow.
     @Test
-    void doesNotStopAMemberWhileNobodyReadsThroughTheQuorum() {
+    void refusesToStopMemberWhileNoMemberServesLinearizableReads() {
         var shape = Shape.of(Condition.HEALTHY, Condition.HEALTHY, Condition.DEAD);
         var view = silent(silent(shape.view(), 0), 1);
 
-        var decision =
-                new QuorumGuard("c", view).pass(new StopMember("h2", "c-2"), "it was asked for");
+        var decision = new QuorumGuard("c", view).pass(new StopMember("h2", "c-2"), "requested");
 
         assertThat(decision)
                 .isInstanceOfSatisfying(
@@ -75,9 +73,10 @@ class QuorumGuardTest {
                         refuse -> assertThat(refuse.code()).isEqualTo(ErrorCode.QUORUM_MARGIN));
     }
 
-    /// Its new one is that of no host, so nobody sees from the list whom a stop would hit.
+    /// The new peer URL matches no host, so the member list does not show which voter a stop
+    /// affects.
     @Test
-    void stopsNoVoterWhosePeerUrlWasChangedWhereItCostsTheQuorum() {
+    void refusesToStopNeededVoterWhosePeerUrlWasChanged() {
         var view = Shape.of(Condition.HEALTHY, Condition.HEALTHY, Condition.DEAD).view();
         var list = view.membership().orElseThrow();
         var members = new ArrayList<>(list.members());
@@ -93,35 +92,33 @@ class QuorumGuardTest {
         var changed = new Membership(list.clusterId(), list.raftTerm(), true, members);
         var seen = new ClusterView(view.at(), Optional.of(changed), view.hosts());
 
-        var decision =
-                new QuorumGuard("c", seen).pass(new StopMember("h2", "c-2"), "it was asked for");
+        var decision = new QuorumGuard("c", seen).pass(new StopMember("h2", "c-2"), "requested");
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.QUORUM_MARGIN);
     }
 
-    /// The one whose data was copied has its own host, and goes on.
+    /// The original member keeps running on its own host.
     @Test
-    void stopsACopyThatRunsWithTheIdOfAnother() {
+    void allowsStoppingDuplicateOfAnotherMember() {
         var view = Shape.of(Condition.HEALTHY, Condition.HEALTHY, Condition.DEAD).view();
         var hosts = new ArrayList<HostView>(view.hosts());
         hosts.set(2, hosts.get(2).answering(hosts.getFirst().answer()));
         var seen = new ClusterView(view.at(), view.membership(), hosts);
         var stop = new StopMember("h3", "c-3");
 
-        assertThat(Decided.first(new QuorumGuard("c", seen).pass(stop, "it runs twice")))
+        assertThat(Decided.first(new QuorumGuard("c", seen).pass(stop, "duplicate member")))
                 .isEqualTo(stop);
     }
 
     @Test
-    void changesNoMembersByAListThatNoReadHasConfirmed() {
+    void refusesMembershipChangeWithUnconfirmedMemberList() {
         var view = Shape.of(Condition.HEALTHY, Condition.HEALTHY, Condition.HEALTHY).view();
         var list = view.membership().orElseThrow();
         var unconfirmed = new Membership(list.clusterId(), list.raftTerm(), false, list.members());
         var seen = new ClusterView(view.at(), Optional.of(unconfirmed), view.hosts());
 
         var decision =
-                new QuorumGuard("c", seen)
-                        .pass(new RemoveMember(Shape.id(3), "c-3"), "it was asked for");
+                new QuorumGuard("c", seen).pass(new RemoveMember(Shape.id(3), "c-3"), "requested");
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.STALE_VIEW);
     }

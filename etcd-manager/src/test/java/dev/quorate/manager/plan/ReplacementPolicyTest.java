@@ -30,22 +30,20 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 
-/// Members that are lost are replaced by others: not too early, not too often, and only where it is
-/// certain.
+/// Tests the grace periods, limits and safety checks of automatic replacement.
 class ReplacementPolicyTest {
     private static final Instant NOW = WatchedCluster.NOW;
 
-    /// Whoever may be alive is looked at, and nothing is given up for a restore.
+    /// The remedy while members may be alive. It does not suggest a restore.
     private static final String WHERE_TO_LOOK =
-            "see who answers: quorate cluster status -c c; and what a member says:"
-                    + " quorate member logs MEMBER -c c";
+            "quorate cluster status -c c\nquorate member logs MEMBER -c c";
 
     private static Duration seconds(long seconds) {
         return Duration.ofSeconds(seconds);
     }
 
     @Test
-    void replacesAMemberWhoseDataIsGoneOnlyAfterItsGrace() {
+    void replacesMemberWithMissingDataOnlyAfterGracePeriod() {
         var cluster = WatchedCluster.of(HEALTHY, WIPED, HEALTHY);
 
         assertThat(cluster.ailing(2, Kind.DATA_LOST, seconds(9)).idle().deadline())
@@ -55,14 +53,14 @@ class ReplacementPolicyTest {
     }
 
     @Test
-    void doesNotTakeOtherSufferingForTheGraceOfLostData() {
+    void doesNotCountOtherConditionsTowardGracePeriod() {
         WatchedCluster.of(HEALTHY, WIPED, HEALTHY)
                 .ailing(2, Kind.HOST_INSPECTION_FAILED, Duration.ofDays(9))
                 .idle();
     }
 
     @Test
-    void replacesAMemberWhoseDataIsDamaged() {
+    void replacesMemberWithCorruptData() {
         var cluster =
                 WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
                         .troubled(2, new Trouble(true, false, "corrupt: crc mismatch"))
@@ -71,9 +69,9 @@ class ReplacementPolicyTest {
         assertThat(cluster.step()).isInstanceOf(RemoveMember.class);
     }
 
-    /// As when somebody has exchanged the directories of two hosts in the file, and one has ended.
+    /// Two data directories were swapped in the spec, and one member has exited.
     @Test
-    void neverTakesForLostWhoseDataLiesOnAnotherHost() {
+    void doesNotReplaceMemberWhoseDataIsOnAnotherHost() {
         var shape = Shape.of(DEAD, HEALTHY, HEALTHY, HEALTHY, HEALTHY);
         var cluster = WatchedCluster.of(shape).wanted(shape.spec(5));
         var hosts = cluster.view().hosts();
@@ -89,7 +87,7 @@ class ReplacementPolicyTest {
     }
 
     @Test
-    void replacesALostMemberWhoseDirectoryWasOnceCopiedToASpareHost() {
+    void replacesLostMemberDespiteOldCopyOnSpareHost() {
         var cluster = WatchedCluster.of(Shape.of(HEALTHY, WIPED, HEALTHY).with(1));
         var copied = Shape.of(HEALTHY, DEAD, HEALTHY).view().hosts().get(1);
 
@@ -101,7 +99,7 @@ class ReplacementPolicyTest {
     }
 
     @Test
-    void givesNoMemberAPlaceWhosePortAnotherEtcdHas() {
+    void skipsHostWhosePortIsUsedByForeignEtcd() {
         var cluster = WatchedCluster.of(Shape.of(HEALTHY, HEALTHY).with(2)).usurped(3);
 
         assertThat(cluster.step())
@@ -121,13 +119,13 @@ class ReplacementPolicyTest {
     }
 
     @Test
-    void addsAMemberWhereOneWasTakenOut() {
+    void addsMemberAfterRemoval() {
         assertThat(WatchedCluster.of(Shape.of(HEALTHY, HEALTHY).with(1)).step())
                 .isInstanceOf(AddLearner.class);
     }
 
     @Test
-    void showsANumberThatNoCommandHasAppliedAndKeepsToTheOneBefore() {
+    void reportsUnappliedMemberCountAndKeepsPreviousOne() {
         var three = Shape.of(HEALTHY, HEALTHY, HEALTHY).with(2);
         var two = Shape.of(HEALTHY, HEALTHY).with(3);
 
@@ -141,7 +139,7 @@ class ReplacementPolicyTest {
     }
 
     @Test
-    void doesNotAddAMemberWhereAnotherHandRemovedOne() {
+    void doesNotReplaceMemberRemovedOutsideQuorate() {
         var cluster = WatchedCluster.of(Shape.of(HEALTHY, HEALTHY).with(1));
         var three = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).vigil();
 
@@ -151,7 +149,7 @@ class ReplacementPolicyTest {
     }
 
     @Test
-    void addsAMemberWhereItTookOneOutItselfAlthoughTheJournalBeforeWasLost() {
+    void completesOwnReplacementAfterOlderJournalWasLost() {
         var lost =
                 WatchedCluster.of(Shape.of(HEALTHY, HEALTHY).with(1))
                         .remembered(RemediationState.NONE);
@@ -161,7 +159,7 @@ class ReplacementPolicyTest {
     }
 
     @Test
-    void replacesALostHostByASpareAfterItsGraceOnly() {
+    void replacesLostHostWithSpareOnlyAfterGracePeriod() {
         var cluster = WatchedCluster.of(Shape.of(HEALTHY, UNKNOWN, HEALTHY).with(1));
 
         cluster.ailing(2, Kind.HOST_INSPECTION_FAILED, seconds(3_599)).idle();
@@ -170,24 +168,24 @@ class ReplacementPolicyTest {
     }
 
     @Test
-    void neverTakesADiskThatHangsForALostHost() {
+    void doesNotTreatHungDiskAsLostHost() {
         var cluster =
                 WatchedCluster.of(Shape.of(HEALTHY, UNKNOWN, HEALTHY).with(1))
                         .hanging(2)
                         .ailing(2, Kind.SILENT, Duration.ofDays(30));
 
         assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.NOT_SERVING);
-        assertThat(cluster.refusal().hazard()).contains("c-2", "its disk does not answer");
+        assertThat(cluster.refusal().hazard()).contains("c-2", "the disk is not responding");
         assertThat(cluster.refusal().remedy())
-                .endsWith("if its disk is lost: quorate member replace c-2 -c c")
+                .endsWith("quorate member replace c-2 -c c  # if the disk is lost")
                 .doesNotContain("member logs");
         assertThat(cluster.ailing(2, Kind.HOST_INSPECTION_FAILED, Duration.ofDays(30)).heal())
                 .isNotInstanceOf(Decision.Proceed.class);
     }
 
     @Test
-    void neverTakesAHostThatCannotBeReadForALostOneAndSaysWhy() {
-        var why = "/data/2.quorate.json may not be read by this user";
+    void reportsUnreadableHostInsteadOfReplacingIt() {
+        var why = "/data/2.quorate.json: permission denied";
         var month = Duration.ofDays(30);
         var serving =
                 WatchedCluster.of(Shape.of(HEALTHY, HEALTHY, HEALTHY).with(1)).unreadable(2, why);
@@ -198,13 +196,13 @@ class ReplacementPolicyTest {
 
         assertThat(serving.ailing(2, Kind.HOST_INSPECTION_FAILED, month).refusal().code())
                 .isEqualTo(ErrorCode.HOST_INSPECTION_FAILED);
-        assertThat(serving.refusal().hazard()).contains("c-2 serves", why);
+        assertThat(serving.refusal().hazard()).contains("c-2 is healthy", why);
         assertThat(silent.refusal().code()).isEqualTo(ErrorCode.NOT_SERVING);
-        assertThat(silent.refusal().hazard()).contains("c-2 does not serve", why);
+        assertThat(silent.refusal().hazard()).contains("c-2 is unresponsive", why);
     }
 
     @Test
-    void keepsTheSlotOfALostHostWithoutASpare() {
+    void keepsMemberOfLostHostWithoutSpare() {
         var cluster =
                 WatchedCluster.of(HEALTHY, UNKNOWN, HEALTHY)
                         .ailing(2, Kind.HOST_INSPECTION_FAILED, seconds(9_999));
@@ -213,7 +211,7 @@ class ReplacementPolicyTest {
     }
 
     @Test
-    void replacesNoLostHostWhileOthersAreNotSeenWell() {
+    void doesNotReplaceLostHostWhileOthersAreUnreachable() {
         var two = Shape.of(HEALTHY, HEALTHY, HEALTHY, UNKNOWN, UNKNOWN).with(1);
         var cluster =
                 WatchedCluster.of(two)
@@ -225,7 +223,7 @@ class ReplacementPolicyTest {
     }
 
     @Test
-    void replacesNoMoreADayThanTheBudgetAllows() {
+    void enforcesDailyReplacementLimit() {
         var lost =
                 WatchedCluster.of(HEALTHY, WIPED, HEALTHY).ailing(2, Kind.DATA_LOST, seconds(60));
         var today = lost.replaced(NOW.minusSeconds(80_000), NOW.minusSeconds(40_000));
@@ -236,7 +234,7 @@ class ReplacementPolicyTest {
     }
 
     @Test
-    void addsNoLearnersWithoutEnd() {
+    void limitsFailedJoins() {
         var cluster =
                 WatchedCluster.of(Shape.of(HEALTHY, HEALTHY).with(1))
                         .joined(
@@ -248,7 +246,7 @@ class ReplacementPolicyTest {
     }
 
     @Test
-    void replacesNothingWhenAutomaticIsOff() {
+    void doesNotReplaceWhenAutomaticReplacementIsDisabled() {
         var cluster = WatchedCluster.of(HEALTHY, WIPED, HEALTHY);
         var off = new ReplacementSettings(false, seconds(10), seconds(60), 2);
 
@@ -275,7 +273,7 @@ class ReplacementPolicyTest {
     }
 
     @Test
-    void freezesWhenAMajorityIsLost() {
+    void takesNoActionWhenMajorityIsLost() {
         var refusal =
                 WatchedCluster.of(Shape.of(HEALTHY, WIPED, WIPED).with(2))
                         .ailing(2, Kind.DATA_LOST, Duration.ofDays(1))
@@ -287,7 +285,7 @@ class ReplacementPolicyTest {
     }
 
     @Test
-    void actsOnNoListThatNoQuorumConfirmed() {
+    void takesNoActionOnUnconfirmedMemberList() {
         for (var shape :
                 List.of(
                         Shape.of(HEALTHY, UNKNOWN, UNKNOWN).with(2),
@@ -304,7 +302,7 @@ class ReplacementPolicyTest {
     }
 
     @Test
-    void takesAFrozenMajorityForNoLoss() {
+    void doesNotTreatFrozenMajorityAsLost() {
         var cluster = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).frozen(2).frozen(3);
 
         assertThat(cluster.heal()).isInstanceOf(Wait.class);
@@ -319,7 +317,7 @@ class ReplacementPolicyTest {
     }
 
     @Test
-    void saysTheSameOfAMemberThatWasAheadHoweverFarTheOthersAre() {
+    void keepsMemberAheadMessageStableAsOthersAdvance() {
         var refusal =
                 WatchedCluster.of(HEALTHY, WIPED, HEALTHY)
                         .ailing(2, Kind.DATA_LOST, seconds(60))

@@ -31,24 +31,24 @@ import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
-/// Members that ended are started again, with patience.
+/// Tests automatic restarts and their backoff.
 class RestartPolicyTest {
     private static final Instant NOW = WatchedCluster.NOW;
 
-    /// One a minute, more than are taken for accidents.
+    /// One restart per minute, enough to count as a crash loop.
     private static final Instant[] MANY =
             LongStream.of(600, 540, 480, 420, 360, 300)
                     .mapToObj(NOW::minusSeconds)
                     .toArray(Instant[]::new);
 
     @Test
-    void isContentWithAHealthyCluster() {
+    void convergesWhenClusterIsHealthy() {
         assertThat(WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).heal())
                 .isInstanceOf(Converged.class);
     }
 
     @Test
-    void startsAMemberThatEndedAtOnce() {
+    void restartsExitedMemberImmediately() {
         assertThat(WatchedCluster.of(HEALTHY, DEAD, HEALTHY).step())
                 .isInstanceOfSatisfying(
                         StartMember.class,
@@ -59,12 +59,12 @@ class RestartPolicyTest {
     }
 
     @Test
-    void startsAllMembersAfterAPowerCut() {
+    void startsAllMembersAfterPowerLoss() {
         assertThat(WatchedCluster.of(DEAD, DEAD, DEAD).step()).isInstanceOf(StartMember.class);
     }
 
     @Test
-    void pausesLongerBeforeEachFurtherStart() {
+    void backsOffExponentially() {
         var cluster = WatchedCluster.of(HEALTHY, DEAD, HEALTHY);
         var justNow = cluster.restarted("h2", NOW.minusSeconds(5), NOW.minusSeconds(1));
         var longAgo = cluster.restarted("h2", NOW.minusSeconds(9), NOW.minusSeconds(3));
@@ -73,9 +73,9 @@ class RestartPolicyTest {
         assertThat(longAgo.step()).isInstanceOf(StartMember.class);
     }
 
-    /// It was stopped before another took its place, and its record still lies there.
+    /// The member was stopped and then replaced, and its identity record remains.
     @Test
-    void waitsForNobodyWhoWasReplacedOnADeadDisk() {
+    void ignoresReplacedMemberOnFailedDisk() {
         var replaced =
                 new DataOwner(
                         true,
@@ -102,9 +102,9 @@ class RestartPolicyTest {
         assertThat(cluster.heal()).isInstanceOf(Converged.class);
     }
 
-    /// Two processes of one member may vote twice.
+    /// Two processes with one member ID could vote twice.
     @Test
-    void neverStartsWhatAMemberHasLeftThatWasMoved() {
+    void neverStartsOldCopyOfMovedMember() {
         var cluster = WatchedCluster.of(HEALTHY, HEALTHY, DEAD);
         var moved = cluster.moved(3, true);
 
@@ -117,22 +117,22 @@ class RestartPolicyTest {
                 .isEqualTo(ErrorCode.STALE_DATA_COPY);
     }
 
-    /// As with `member update`, which asks for a restart.
+    /// This happens after `member update`, which requires a restart.
     @Test
-    void startsAMemberWhosePeerUrlAloneIsAnother() {
+    void startsMemberWhoseOnlyChangeIsItsPeerUrl() {
         assertThat(WatchedCluster.of(HEALTHY, HEALTHY, DEAD).readdressed(3).step())
                 .isInstanceOf(StartMember.class);
     }
 
     @Test
-    void neverStartsACopyWhileItsMembersOwnPlaceCannotBeRead() {
+    void neverStartsCopyWhileOriginalHostIsUnreadable() {
         assertThat(withCopy(HEALTHY, HEALTHY, DEAD).hanging(3).heal())
                 .isNotInstanceOf(Proceed.class);
     }
 
-    /// Nobody can tell which is the copy while there is no list, as after a power cut.
+    /// Without a member list, as after a power loss, the copy cannot be told from the original.
     @Test
-    void startsOneOfTwoThatHaveTheSameId() {
+    void startsOnlyOneOfTwoMembersWithSameId() {
         var begun = withCopy(DEAD, DEAD, DEAD).frozen(1).frozen(2);
 
         assertThat(begun.step())
@@ -140,10 +140,10 @@ class RestartPolicyTest {
                         StartMember.class, start -> assertThat(start.host()).isEqualTo("h3"));
         assertThat(begun.frozen(3).heal()).isNotInstanceOf(Proceed.class);
         assertThat(withCopy(HEALTHY, HEALTHY, DEAD).frozen(4).refusal().hazard())
-                .contains("c-3 is not started on host h3", "a copy");
+                .contains("cannot start c-3 on host h3", "a copy");
     }
 
-    /// The data of the third member lies on a fourth host as well.
+    /// Copies the third member's data to a fourth host.
     private static WatchedCluster withCopy(Shape.Condition... members) {
         var cluster = WatchedCluster.of(Shape.of(members).with(1));
         var original = cluster.view().hosts().get(2);
@@ -161,14 +161,14 @@ class RestartPolicyTest {
     }
 
     @Test
-    void startsTheOthersWhileOneIsPaused() {
+    void startsOtherMembersWhileOneIsBackingOff() {
         assertThat(WatchedCluster.of(HEALTHY, DEAD, DEAD).restarted("h2", NOW).step())
                 .isInstanceOfSatisfying(
                         StartMember.class, start -> assertThat(start.host()).isEqualTo("h3"));
     }
 
     @Test
-    void showsAMemberThatEndsEachTimeWithItsCauseAndFightsNoFurther() {
+    void reportsCrashLoopWithCauseAndStopsRestarting() {
         var refusal =
                 WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
                         .troubled(2, new Trouble(false, true, "config: unknown flag: --x"))
@@ -182,7 +182,7 @@ class RestartPolicyTest {
     }
 
     @Test
-    void replacesNobodyWhoIsKilledAgainAndAgain() {
+    void doesNotReplaceMemberThatIsKilledRepeatedly() {
         var cluster =
                 WatchedCluster.of(Shape.of(HEALTHY, DEAD, HEALTHY).with(1))
                         .restarted("h2", MANY)
@@ -192,7 +192,7 @@ class RestartPolicyTest {
     }
 
     @Test
-    void neverTakesAFrozenMemberForALoss() {
+    void doesNotTreatFrozenMemberAsLost() {
         var frozen = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).frozen(2);
         var soon = frozen.ailing(2, Kind.SILENT, Duration.ofSeconds(5));
         var days = frozen.ailing(2, Kind.SILENT, Duration.ofDays(3));
@@ -203,7 +203,7 @@ class RestartPolicyTest {
     }
 
     @Test
-    void triesALastingCrashLoopAFewTimesADay() {
+    void retriesPersistentCrashLoopAFewTimesADay() {
         var cluster = WatchedCluster.of(HEALTHY, DEAD, HEALTHY);
 
         assertThat(cluster.restarted("h2", bursts(Duration.ofMinutes(61))).refusal().code())
@@ -212,9 +212,9 @@ class RestartPolicyTest {
                 .isInstanceOf(StartMember.class);
     }
 
-    /// Three hours with six starts each, a second apart.
+    /// Returns three hours of restarts, six per hour and one second apart.
     ///
-    /// @param ago when the last was
+    /// @param ago the age of the last restart
     private static Instant[] bursts(Duration ago) {
         return IntStream.range(0, 18)
                 .mapToObj(i ->
@@ -223,7 +223,7 @@ class RestartPolicyTest {
     }
 
     @Test
-    void startsAMemberThatIsKilledNowAndThenEachTime() {
+    void alwaysRestartsMemberThatIsKilledOccasionally() {
         var everyHour =
                 LongStream.rangeClosed(1, 20)
                         .mapToObj(i -> NOW.minus(Duration.ofHours(21 - i)))
@@ -234,14 +234,14 @@ class RestartPolicyTest {
     }
 
     @Test
-    void startsAMemberOnceItsDiskHasSpaceAgain() {
+    void restartsMemberOnceDiskSpaceIsAvailable() {
         var full =
                 WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
                         .troubled(2, new Trouble(false, false, "disk full: no space left"))
                         .restarted("h2", MANY);
 
         var refusal = full.showing(2, free(3 << 20)).refusal();
-        assertThat(refusal.hazard()).contains("less than 4 MiB are free in /data/2");
+        assertThat(refusal.hazard()).contains("less than 4 MiB free in /data/2");
         assertThat(refusal.remedy()).contains("quorate member quarantine list");
         assertThat(full.showing(2, free(1 << 30)).step()).isInstanceOf(StartMember.class);
     }
@@ -251,14 +251,14 @@ class RestartPolicyTest {
     }
 
     @Test
-    void saysWhereToLookWhenNoLogNamesTheCause() {
+    void suggestsDmesgWhenLogShowsNoCause() {
         var refusal = WatchedCluster.of(HEALTHY, DEAD, HEALTHY).restarted("h2", MANY).refusal();
 
-        assertThat(refusal.hazard()).contains("want of memory", "dmesg");
+        assertThat(refusal.hazard()).contains("out-of-memory", "dmesg");
     }
 
     @Test
-    void namesTheClusterWhoseMemberHasTakenThePlace() {
+    void namesForeignClusterThatUsesThePort() {
         var refusal =
                 WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
                         .troubled(2, new Trouble(false, true, "port taken: address in use"))

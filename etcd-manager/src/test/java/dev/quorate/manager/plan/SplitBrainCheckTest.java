@@ -29,13 +29,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Somebody has started `c-1` with `--force-new-cluster`, and its list names nobody else.
+/// Tests a cluster whose member `c-1` was started with `--force-new-cluster` and lists only itself.
 class SplitBrainCheckTest {
     private static final Shape SHAPE = Shape.of(HEALTHY, HEALTHY, HEALTHY);
-    private static final String TOLD = "c-1 says one thing, and c-2 another";
+    private static final String TOLD = "c-1 and c-2 list different members";
 
     @Test
-    void whoServesIsNeverStoppedAsALeftover() {
+    void neverStopsRemovedMemberThatStillHasQuorum() {
         var forced = WatchedCluster.of(SHAPE).seen(alone(""));
 
         assertThat(forced.heal()).isInstanceOf(Wait.class);
@@ -54,7 +54,7 @@ class SplitBrainCheckTest {
 
     @ParameterizedTest
     @MethodSource("unchosen")
-    void nothingIsDoneWhileTheClusterRunsTwice(Intent intent) {
+    void refusesOperationsDuringSplitBrain(Intent intent) {
         var decision = decide(intent, alone(TOLD));
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.SPLIT_BRAIN);
@@ -62,14 +62,14 @@ class SplitBrainCheckTest {
     }
 
     @Test
-    void aPersonMayChooseWhichOneEnds() {
+    void allowsOperatorToStopOneSide() {
         var stop = new Intent.Stop(List.of("h1"), true);
 
         assertThat(first(decide(stop, alone(TOLD)))).isEqualTo(new StopMember("h1", "c-1"));
     }
 
     @Test
-    void unaskedNobodySetsAsideWhatMayBeTheOnlyCopy() {
+    void doesNotAutomaticallyQuarantinePossiblyUniqueData() {
         var shape = Shape.of(HEALTHY, HEALTHY, DEAD);
         var removed = WatchedCluster.of(shape).seen(listing(shape, 2, ""));
 
@@ -77,7 +77,7 @@ class SplitBrainCheckTest {
         assertThat(newer.refusal().code()).isEqualTo(ErrorCode.MEMBER_AHEAD);
         assertThat(newer.refusal().remedy()).contains("quorate cluster apply -c c");
 
-        // Somebody may be about to put another there.
+        // An operator may be about to add another member on this host.
         var older = removed.onceAt(Map.of(id(3), Shape.INDEX));
         assertThat(older.refusal().code()).isEqualTo(ErrorCode.REMOVED_OUTSIDE);
         assertThat(older.wanted(shape.spec(2)).step())
@@ -88,9 +88,9 @@ class SplitBrainCheckTest {
         return new Planner().decide(SHAPE.spec(3), view, SHAPE.asking(intent), Shape.NOW);
     }
 
-    /// They end by themselves when they hear from `c-1` that they were removed.
+    /// The other members exit when `c-1` tells them that they were removed.
     @Test
-    void unaskedNobodySetsAsideTheMajorityThatAnotherHandHasRemoved() {
+    void doesNotAutomaticallyQuarantineMajorityRemovedOutsideQuorate() {
         var removed = new Trouble(false, false, "removed: the member has been removed");
         var forced =
                 WatchedCluster.of(SHAPE)
@@ -112,14 +112,13 @@ class SplitBrainCheckTest {
                                 SHAPE.asking(new Intent.Reconcile()).unattended(),
                                 Shape.NOW);
         assertThat(refusal(adopted))
-                .as("a command that its person has left, and the daemon goes on with")
+                .as("an interrupted command that the daemon resumes")
                 .isEqualTo(ErrorCode.REMOVED_OUTSIDE);
     }
 
-    /// An election, or a slow disk, keeps the others from reading through their quorum for a
-    /// moment.
+    /// An election or a slow disk can briefly fail the other members' linearizable reads.
     @Test
-    void unaskedNobodyStopsTheMajorityThatAnotherHandHasRemoved() {
+    void doesNotAutomaticallyStopMajorityRemovedOutsideQuorate() {
         var forced = WatchedCluster.of(SHAPE).seen(alone("")).frozen(2).frozen(3);
 
         assertThat(forced.refusal().code()).isEqualTo(ErrorCode.REMOVED_OUTSIDE);
@@ -127,7 +126,7 @@ class SplitBrainCheckTest {
                 .isEqualTo(new StopMember("h2", "c-2"));
     }
 
-    /// As `c-1` sees it.
+    /// Returns the cluster as `c-1` reports it.
     private static ClusterView alone(String split) {
         return listing(SHAPE, 1, split);
     }

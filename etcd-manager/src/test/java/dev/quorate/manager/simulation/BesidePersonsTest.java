@@ -8,7 +8,7 @@ import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.simulation.Fault.Kind;
 import dev.quorate.manager.spec.value.MemberId;
-import dev.quorate.manager.state.file.EventLog;
+import dev.quorate.manager.state.ClusterEvent;
 
 import org.junit.jupiter.api.Test;
 
@@ -43,7 +43,7 @@ class BesidePersonsTest {
             assertThat(run.run().unaided()).isTrue();
 
             assertThat(run.world().cabinet().chronicle())
-                    .extracting(EventLog.Entry::code)
+                    .extracting(ClusterEvent::code)
                     .contains("REMOVED_OUTSIDE");
         }
     }

@@ -4,12 +4,12 @@ import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.JournalEntry;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.ReconcileStatus;
-import dev.quorate.manager.state.file.EventLog;
 
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +27,7 @@ final class Cabinet {
 
     private final TreeMap<String, List<JournalEntry>> journal = new TreeMap<>();
     private final EnumMap<Role, ModelHolds.Slot> slots = new EnumMap<>(Role.class);
-    private final List<EventLog.Entry> chronicle = new ArrayList<>();
+    private final List<ClusterEvent> chronicle = new ArrayList<>();
     private ClusterSpec spec;
     private ClusterRecord record;
     private Map<MemberId, Long> indexes = Map.of();
@@ -190,11 +190,11 @@ final class Cabinet {
         note = next;
     }
 
-    void enter(EventLog.Entry entry) {
+    void enter(ClusterEvent entry) {
         chronicle.add(entry);
     }
 
-    List<EventLog.Entry> chronicle() {
+    List<ClusterEvent> chronicle() {
         return chronicle;
     }
 

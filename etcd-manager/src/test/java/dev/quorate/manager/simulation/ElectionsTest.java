@@ -8,8 +8,8 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.simulation.Fault.Kind;
+import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.JournalEntry.Type;
-import dev.quorate.manager.state.file.EventLog;
 
 import org.junit.jupiter.api.Test;
 
@@ -36,8 +36,8 @@ class ElectionsTest {
                     .flatMap(operation -> operation.entries())
                     .filteredOn(entry -> entry.type() == Type.FAILED)
                     .isNotEmpty()
-                    .allSatisfy(
-                            entry -> assertThat(entry.reason()).contains("an election took place"));
+                    .allSatisfy(entry ->
+                            assertThat(entry.reason()).contains("a leader election took place"));
         }
     }
 
@@ -102,10 +102,10 @@ class ElectionsTest {
         assertThat(run.run().unaided()).isTrue();
 
         assertThat(run.world().cabinet().chronicle())
-                .extracting(EventLog.Entry::text)
-                .contains("3 members run and have no quorum yet");
+                .extracting(ClusterEvent::text)
+                .contains("waiting for quorum (3 members running)");
         assertThat(run.world().cabinet().chronicle())
-                .extracting(EventLog.Entry::code)
+                .extracting(ClusterEvent::code)
                 .contains(beside)
                 .doesNotContain("QUORUM_UNCONFIRMED");
     }

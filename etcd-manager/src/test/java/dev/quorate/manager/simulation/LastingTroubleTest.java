@@ -86,7 +86,7 @@ class LastingTroubleTest {
             assertThat(run.world().cabinet().chronicle())
                     .filteredOn(entry -> entry.code().equals("VOLUME_MISSING"))
                     .isNotEmpty()
-                    .allSatisfy(entry -> assertThat(entry.remedy()).contains("mount it"));
+                    .allSatisfy(entry -> assertThat(entry.remedy()).contains("mount the volume"));
         }
     }
 

@@ -8,7 +8,6 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
@@ -93,9 +92,8 @@ record ModelHolds(World world, Program program, Cabinet cabinet) implements Lock
         return new Holder(
                 what,
                 program.pid(),
-                Instant.EPOCH,
                 Optional.empty(),
-                Optional.empty(),
+                "",
                 person,
                 yields,
                 epoch,

@@ -3,6 +3,7 @@ package dev.quorate.manager.simulation;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterState;
 import dev.quorate.manager.state.Journal;
@@ -10,7 +11,6 @@ import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.JournalEntry;
 import dev.quorate.manager.state.LockManager;
 import dev.quorate.manager.state.ReconcileStatus;
-import dev.quorate.manager.state.file.EventLog;
 
 import java.io.IOException;
 import java.util.List;
@@ -137,13 +137,13 @@ record ModelRecords(World world, Program program, Cabinet cabinet) implements Cl
     }
 
     @Override
-    public void enter(EventLog.Entry entry) throws IOException {
+    public void enter(ClusterEvent entry) throws IOException {
         write("decision", () -> cabinet.enter(entry));
     }
 
     /// No note is ever damaged here.
     @Override
-    public List<EventLog.Entry> lasting() {
+    public List<ClusterEvent> lasting() {
         return List.of();
     }
 }

@@ -3,6 +3,7 @@ package dev.quorate.manager.simulation;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterState;
 import dev.quorate.manager.state.Journal;
@@ -10,7 +11,6 @@ import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.JournalEntry;
 import dev.quorate.manager.state.LockManager;
 import dev.quorate.manager.state.ReconcileStatus;
-import dev.quorate.manager.state.file.EventLog;
 
 import java.io.IOException;
 import java.util.List;
@@ -142,12 +142,12 @@ class RecordsAround implements ClusterState {
     }
 
     @Override
-    public void enter(EventLog.Entry entry) throws IOException {
+    public void enter(ClusterEvent entry) throws IOException {
         sound.enter(entry);
     }
 
     @Override
-    public List<EventLog.Entry> lasting() throws IOException {
+    public List<ClusterEvent> lasting() throws IOException {
         return sound.lasting();
     }
 }

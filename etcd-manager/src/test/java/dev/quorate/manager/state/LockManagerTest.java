@@ -26,7 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/// One holder at a time, and none that blocks the others for ever.
+/// Tests that a lock has one holder at a time and that no holder blocks others indefinitely.
 class LockManagerTest {
     @TempDir private Path directory;
     private LockManager holds;
@@ -37,10 +37,10 @@ class LockManagerTest {
     }
 
     private Path file(long epoch) {
-        return directory.resolve("operation.hold.%010d.json".formatted(epoch));
+        return directory.resolve("operation.lock.%010d.json".formatted(epoch));
     }
 
-    /// As a process leaves it that was killed or stopped.
+    /// Writes the lock file of a killed or suspended process.
     private void leave(long epoch, long pid, Optional<ProcessStart> started, Instant beat)
             throws IOException {
         leave(epoch, pid, started, ProcessStart.namespace(), beat);
@@ -54,9 +54,8 @@ class LockManagerTest {
                         new Holder(
                                 "member replace",
                                 pid,
-                                Instant.EPOCH,
                                 started,
-                                Optional.of(namespace),
+                                namespace,
                                 "ann",
                                 false,
                                 epoch,
@@ -70,7 +69,7 @@ class LockManagerTest {
     }
 
     @Test
-    void epochsGoOnWhereTheirFilesAreLost() throws IOException {
+    void epochsContinueAfterLockFilesAreLost() throws IOException {
         holds = new FileLockManager(directory, () -> 7);
 
         for (var next : List.of(8L, 9L)) {
@@ -81,7 +80,7 @@ class LockManagerTest {
     }
 
     @Test
-    void aSecondIsToldWhoHoldsIt() throws IOException {
+    void reportsHolderToSecondCaller() throws IOException {
         try (var _ = holds.take(Role.OPERATION, "cluster scale 3", "ann")) {
             assertThatThrownBy(() -> holds.take(Role.OPERATION, "member stop", "bob"))
                     .isInstanceOf(OperatorException.class)
@@ -93,7 +92,7 @@ class LockManagerTest {
     }
 
     @Test
-    void rolesAreHeldApart() throws IOException {
+    void rolesHaveSeparateLocks() throws IOException {
         try (var one = holds.take(Role.OPERATION, "a", "ann");
                 var other = holds.take(Role.BACKUP, "b", "ann")) {
             one.check();
@@ -102,7 +101,7 @@ class LockManagerTest {
     }
 
     @Test
-    void aDeadHolderIsFollowedAtOnceUnderAHigherEpoch() throws IOException {
+    void takesOverFromDeadHolderWithHigherEpoch() throws IOException {
         leave(4, 1, Optional.of(new ProcessStart("an earlier boot", 7)), Instant.now());
 
         try (var hold = holds.take(Role.OPERATION, "a", "ann")) {
@@ -111,9 +110,9 @@ class LockManagerTest {
         }
     }
 
-    /// As for want of file handles.
+    /// For example, the process may run out of file handles.
     @Test
-    void whoFailsWhileTakingARoleDoesNotKeepIt() throws IOException {
+    void releasesLockWhenTakingItFails() throws IOException {
         leave(4, 1, Optional.of(new ProcessStart("an earlier boot", 7)), Instant.now());
         var obstacle = Files.createDirectories(file(3).resolve("cannot be deleted"));
         assertThatThrownBy(() -> holds.take(Role.OPERATION, "a", "ann"))
@@ -124,9 +123,9 @@ class LockManagerTest {
         holds.take(Role.OPERATION, "b", "bob").close();
     }
 
-    /// In another container other processes have its pid, or none.
+    /// A pid from another container refers to a different process here, or to none.
     @Test
-    void aHolderInAnotherContainerLivesAsLongAsItsHeartBeats() throws IOException {
+    void holderInAnotherContainerIsAliveWhileItsHeartbeatIsFresh() throws IOException {
         var start = Optional.of(new ProcessStart("this boot", 7));
         leave(4, Integer.MAX_VALUE, start, "pid:[1]", Instant.now());
 
@@ -135,9 +134,9 @@ class LockManagerTest {
                 .hasMessageContaining("member replace by ann");
     }
 
-    /// As with Ctrl-Z: the process is there, and asks no more.
+    /// After Ctrl-Z, the process still exists but no longer refreshes its claim.
     @Test
-    void whoNoLongerAsksKeepsNobodyWaiting() throws IOException {
+    void ignoresClaimOfSuspendedProcess() throws IOException {
         var claim = directory.resolve("operation.claim.json");
         leave(1, ProcessHandle.current().pid(), startOfThisProcess(), Instant.now());
         Files.move(file(1), claim);
@@ -148,9 +147,10 @@ class LockManagerTest {
         assertThat(holds.claimant(Role.OPERATION)).isEmpty();
     }
 
-    /// The time of day at which a process started is another for each JVM once the clock was set.
+    /// After a clock change, each JVM computes a different wall clock start time for the same
+    /// process.
     @Test
-    void aHolderLivesOnWhateverTheClockSaysOfItsStart() throws IOException {
+    void holderStaysAliveAfterClockChange() throws IOException {
         leave(4, ProcessHandle.current().pid(), startOfThisProcess(), Instant.now());
 
         assertThat(holds.holder(Role.OPERATION)).isPresent();
@@ -159,22 +159,7 @@ class LockManagerTest {
     }
 
     @Test
-    void theHoldOfAnOlderProgramCounts() throws IOException {
-        Files.writeString(
-                file(4),
-                """
-                {"what": "daemon run", "pid": %d, "processStartedAt": "2026-01-01T00:00:00Z",
-                 "person": "daemon", "yields": true, "epoch": 4, "since": "2026-01-01T00:00:01Z",
-                 "released": false}
-                """
-                        .formatted(ProcessHandle.current().pid()));
-
-        assertThatThrownBy(() -> holds.take(Role.OPERATION, "a", "ann"))
-                .hasMessageContaining("daemon run by daemon");
-    }
-
-    @Test
-    void aHolderThatHangsIsFollowedAndFindsOut() throws IOException {
+    void hungHolderLosesLockAndDetectsIt() throws IOException {
         var first = holds.take(Role.OPERATION, "a", "ann");
         var hung = first.epoch();
         Files.delete(file(hung));
@@ -196,7 +181,7 @@ class LockManagerTest {
     }
 
     @Test
-    void aHolderWhoseClockJumpedIsHeardFirst() throws Exception {
+    void waitsForHeartbeatAfterClockJump() throws Exception {
         leave(
                 1,
                 ProcessHandle.current().pid(),
@@ -221,7 +206,7 @@ class LockManagerTest {
     }
 
     @Test
-    void theDaemonIsAskedToGiveWayAndACommandGetsIt() throws Exception {
+    void daemonYieldsLockToCommand() throws Exception {
         var daemon = holds.takeYielding(Role.OPERATION, "healing", "daemon");
         var giving =
                 Thread.ofVirtual()
@@ -244,7 +229,7 @@ class LockManagerTest {
     }
 
     @Test
-    void aPersonsOperationIsWaitedForOnlyAsLongAsAsked() throws Exception {
+    void waitsForAnotherCommandOnlyUntilTimeout() throws Exception {
         try (var _ = holds.take(Role.OPERATION, "cluster scale 3", "ann")) {
             assertThatThrownBy(() ->
                             holds.claim(

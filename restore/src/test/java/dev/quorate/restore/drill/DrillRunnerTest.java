@@ -126,7 +126,7 @@ class DrillRunnerTest {
     @Test
     void doesNotWriteToStateDirectoryOfNewerFormat() throws IOException {
         var home = Files.createDirectory(root.resolve("home"));
-        Files.writeString(home.resolve("home.json"), "{\"format\": 99, \"managerUid\": \"x\"}");
+        Files.writeString(home.resolve("instance.json"), "{\"format\": 99, \"managerUid\": \"x\"}");
         var plan = plan(shelf.tooLarge(50));
 
         assertThatExceptionOfType(OperatorException.class)

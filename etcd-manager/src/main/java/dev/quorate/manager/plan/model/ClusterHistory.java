@@ -8,14 +8,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// What observation cannot tell: folded from the journal and the manager's records.
+/// The facts that the planner needs but cannot observe, taken from the journal and the state
+/// directory.
 ///
-/// @param open the operation under way
-/// @param joins every learner that this manager has ever asked etcd to add
-/// @param appliedIndexes the highest applied index ever seen of each member id
-/// @param namesUsed how many member names this cluster has used up
-/// @param incarnation the create or restore to which the running cluster goes back
-/// @param vigil what acting unasked has to be based on
+/// @param open the operation in progress
+/// @param joins every learner that this manager has asked etcd to add
+/// @param appliedIndexes the highest applied index observed for each member ID
+/// @param namesUsed the number of member names that this cluster has used
+/// @param incarnation identifies the create or restore that the running cluster descends from
+/// @param vigil the state that automatic repair depends on
 public record ClusterHistory(
         Optional<OpenOperation> open,
         List<Join> joins,
@@ -37,7 +38,7 @@ public record ClusterHistory(
         this(open, joins, appliedIndexes, namesUsed, incarnation, RemediationState.NONE);
     }
 
-    /// The same where no person waits for the open operation.
+    /// Returns a copy in which the daemon runs the open operation.
     public ClusterHistory unattended() {
         return new ClusterHistory(
                 open.map(OpenOperation::leftToTheDaemon),
@@ -48,17 +49,18 @@ public record ClusterHistory(
                 vigil);
     }
 
-    /// The same with another vigil.
     public ClusterHistory with(RemediationState other) {
         return new ClusterHistory(open, joins, appliedIndexes, namesUsed, incarnation, other);
     }
 
-    /// @param id empty while somebody only watches, and no operation is open
-    /// @param openedAt when it was asked for
-    /// @param lastEffectAt when its last step ended, at first `openedAt`: waiting counts from here
-    /// @param starts how often each host's member was started within it
-    /// @param joins how often a learner was added for each host within it
-    /// @param unattended whether the daemon does it, also when a person had begun it
+    /// The operation being planned.
+    ///
+    /// @param id empty if the daemon is only monitoring and has not opened an operation
+    /// @param openedAt the time of the request
+    /// @param lastEffectAt the end of the last step, initially `openedAt`; timeouts count from here
+    /// @param starts the number of member starts in this operation, by host
+    /// @param joins the number of learners added in this operation, by host
+    /// @param unattended whether the daemon runs the operation, even if an operator started it
     public record OpenOperation(
             String id,
             Intent intent,
@@ -103,13 +105,12 @@ public record ClusterHistory(
         }
     }
 
-    /// A learner that was asked for.
+    /// A request to add a learner.
     ///
-    /// @param id absent when the answer was lost
+    /// @param id empty if etcd's response was lost
     public record Join(String host, String member, String peerUrl, Optional<MemberId> id) {}
 
-    /// The join that explains a learner: by its id, or by its peer URL when the answer to adding it
-    /// was lost.
+    /// Finds the request that added a learner, by ID or, if etcd's response was lost, by peer URL.
     public Optional<Join> explaining(Member learner) {
         return joins.reversed().stream()
                 .filter(join ->

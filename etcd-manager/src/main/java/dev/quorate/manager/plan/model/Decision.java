@@ -5,31 +5,33 @@ import dev.quorate.manager.observe.Quorum;
 
 import java.time.Instant;
 
-/// What to do next, and why.
+/// The planner's next action and the reason for it.
 public sealed interface Decision {
-    /// What was asked is so.
+    /// The cluster is in the requested state.
     record Converged(String reason) implements Decision {}
 
-    /// @param before the quorum now
-    /// @param after the quorum once the step is done, with the worst assumption about its subject
+    /// Apply a step.
+    ///
+    /// @param before the current quorum
+    /// @param after the quorum after the step, assuming the worst about the affected member
     record Proceed(PlanStep step, String reason, Quorum before, Quorum after) implements Decision {}
 
-    /// Nothing to do but look again.
+    /// Wait and observe again.
     ///
-    /// @param deadline when the planner will call this a failure, or will do something about it
-    /// @param idle whether nothing is under way, so that an operation that comes to this is over
+    /// @param deadline the time at which the planner fails or takes action
+    /// @param idle true if nothing is in progress, in which case the operation ends
     record Wait(String reason, Instant deadline, boolean idle) implements Decision {
         public Wait(String reason, Instant deadline) {
             this(reason, deadline, false);
         }
     }
 
-    /// It must not go on.
+    /// The operation must not continue.
     ///
-    /// @param code stable identifier, for example `QUORUM_LOST`
-    /// @param hazard what would be at risk, or what is in the way
-    /// @param remedy what a person can type next
-    /// @param waited whether this is what a wait came to: the same may still succeed later
+    /// @param code a stable identifier, such as `QUORUM_LOST`
+    /// @param hazard the risk or obstacle
+    /// @param remedy the next commands or instructions for the operator, one per line
+    /// @param waited true if a wait timed out, so that a retry may succeed
     record Refuse(ErrorCode code, String hazard, String remedy, boolean waited)
             implements Decision {
         public Refuse(ErrorCode code, String hazard, String remedy) {

@@ -8,11 +8,11 @@ import dev.quorate.manager.spec.value.MemberId;
 import java.util.List;
 import java.util.Optional;
 
-/// What a person, or the daemon, asked for: the argument of an operation that neither the
-/// specification nor observation can show.
+/// A request from an operator or the daemon. It carries the arguments that neither the spec nor
+/// observation can provide.
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
 public sealed interface Intent {
-    /// @param incarnation fresh and random: the cluster's token in etcd
+    /// @param incarnation a new random value, used as etcd's cluster token
     @JsonTypeName("Create")
     record Create(String incarnation, List<Placement> placements) implements Intent {
         public Create {
@@ -20,7 +20,7 @@ public sealed interface Intent {
         }
     }
 
-    /// Placements whose data a restore has rebuilt.
+    /// Bootstraps a cluster from restored data.
     @JsonTypeName("Restore")
     record Restore(String incarnation, List<Placement> placements) implements Intent {
         public Restore {
@@ -28,9 +28,9 @@ public sealed interface Intent {
         }
     }
 
-    /// Make the cluster what its specification says: start, replace what is lost, scale.
+    /// Brings the cluster in line with its spec: starts members, replaces lost members and scales.
     ///
-    /// @param onto the host of a member that is one more; empty for the first that fits
+    /// @param onto the host for an additional member; empty for the first suitable host
     @JsonTypeName("Reconcile")
     record Reconcile(Optional<String> onto) implements Intent {
         public Reconcile() {
@@ -38,22 +38,23 @@ public sealed interface Intent {
         }
     }
 
-    /// Do what is safe to do unasked: start what ended, replace what is lost, finish what was
-    /// begun.
+    /// Automatic repair: restarts exited members, replaces lost members and completes interrupted
+    /// changes.
     @JsonTypeName("Repair")
     record Repair() implements Intent {}
 
-    /// Like [Reconcile], and `victim` has to go and be replaced whatever its state.
+    /// Like [Reconcile], but replaces `victim` regardless of its state.
     ///
-    /// @param onto the host of the new member; empty for the victim's own or the first that fits
+    /// @param onto the host for the new member; empty for the old member's host or the first
+    ///   suitable host
     @JsonTypeName("Replace")
     record Replace(MemberId victim, Optional<String> onto) implements Intent {}
 
-    /// Remove this very member; the specification's count is lowered already.
+    /// Removes one member. The member count in the spec has already been lowered.
     @JsonTypeName("Remove")
     record Remove(MemberId victim) implements Intent {}
 
-    /// Give this learner its vote, whoever added it.
+    /// Promotes a learner, even if it was added outside Quorate.
     @JsonTypeName("Promote")
     record Promote(MemberId learner) implements Intent {}
 
@@ -64,7 +65,7 @@ public sealed interface Intent {
         }
     }
 
-    /// @param accepted whether a loss of the quorum by it is accepted by name
+    /// @param accepted whether the operator has accepted a loss of quorum
     @JsonTypeName("Stop")
     record Stop(List<String> hosts, boolean accepted) implements Intent {
         public Stop {
@@ -72,7 +73,7 @@ public sealed interface Intent {
         }
     }
 
-    /// @param accepted whether an outage of a sole voter is accepted
+    /// @param accepted whether the operator has accepted an outage, as with a single voter
     @JsonTypeName("Restart")
     record Restart(List<String> hosts, boolean accepted) implements Intent {
         public Restart {
@@ -80,16 +81,17 @@ public sealed interface Intent {
         }
     }
 
-    /// @param from the leader when it was asked for
+    /// @param from the leader at the time of the request
     /// @param to empty for any healthy follower
     @JsonTypeName("MoveLeader")
     record MoveLeader(MemberId from, Optional<MemberId> to) implements Intent {}
 
-    /// Stop all members and set their data aside.
+    /// Stops all members and quarantines their data.
     @JsonTypeName("Destroy")
     record Destroy() implements Intent {}
 
-    /// The first members of the cluster that it founds; none where there is a cluster already.
+    /// Returns the initial members of a new cluster, or an empty list if the cluster already
+    /// exists.
     default List<Placement> founders() {
         return switch (this) {
             case Create(var _, var placements) -> placements;
@@ -108,7 +110,7 @@ public sealed interface Intent {
         };
     }
 
-    /// Whether it brings the cluster to the number of voters that the specification names.
+    /// Returns whether this intent brings the number of voters to the count in the spec.
     default boolean sizes() {
         return switch (this) {
             case Create _, Restore _, Reconcile _, Replace _, Remove _ -> true;
@@ -116,6 +118,6 @@ public sealed interface Intent {
         };
     }
 
-    /// Which member goes where.
+    /// Assigns a member to a host.
     record Placement(String host, String member) {}
 }

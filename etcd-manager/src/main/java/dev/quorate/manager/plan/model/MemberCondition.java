@@ -11,38 +11,38 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// What a member suffers from, and for how long somebody has watched it do so.
+/// The condition of an unhealthy member and how long it has been observed.
 ///
-/// @param lasting watched time alone: neither a jump of the wall clock nor the time in which nobody
-///   looked makes it longer, so a grace can be late and never early
+/// @param lasting observed time only. Wall clock jumps and unmonitored periods do not count, so a
+///   grace period can end late but never early.
 public record MemberCondition(Kind kind, Duration lasting) {
-    /// More than this between two looks is time in which nobody looked.
+    /// The most that the interval between two observations can add to a duration.
     public static final Duration GAP_MAX = Duration.ofSeconds(5);
 
-    /// Sufferings that ask for different answers. A change from one to another begins anew.
+    /// Conditions that need different responses. The duration restarts when the kind changes.
     public enum Kind {
-        /// Its data is gone or damaged, on a host that can be reached.
+        /// The host is reachable, but the data is missing or corrupt.
         DATA_LOST,
-        /// It has run with older data than it was once seen to have. That stays so: what it has
-        /// been given since does not bring back its memory.
+        /// The member has run with older data than it had before. Catching up does not clear this
+        /// condition, because the member has lost its earlier votes and acknowledgments.
         ROLLED_BACK,
-        /// Its host cannot be reached, and it does not answer either.
+        /// The host is unreachable and the member does not respond.
         HOST_INSPECTION_FAILED,
-        /// No process, and its data is there.
+        /// The data is present, but no process is running.
         DOWN,
-        /// A process that does not serve.
+        /// The process is running but does not serve requests.
         SILENT,
-        /// What is on its host says nothing about it, or it has none in the specification.
+        /// The host's contents do not belong to this member, or the spec has no host for it.
         IDENTITY_MISMATCH,
         UNSTARTED,
-        /// A learner that answers.
+        /// A learner that responds.
         LEARNING
     }
 
-    /// The ailments after one more look.
+    /// Updates the conditions with a new observation.
     ///
-    /// @param seen the highest applied index of each member, from before this look
-    /// @param elapsed since the look before, by a clock that never jumps
+    /// @param seen the highest applied index of each member before this observation
+    /// @param elapsed the monotonic time since the previous observation
     public static Map<MemberId, MemberCondition> after(
             Map<MemberId, MemberCondition> before,
             ClusterView view,
@@ -77,9 +77,10 @@ public record MemberCondition(Kind kind, Duration lasting) {
         var running =
                 member.host()
                         .filter(HostView::running)
-                        .filter(at -> at.identity().flatMap(DataOwner::id).equals(Optional.of(id)));
+                        .filter(host ->
+                                host.identity().flatMap(DataOwner::id).equals(Optional.of(id)));
         return RollbackDetector.remembered(id, before)
-                        || running.filter(at -> RollbackDetector.proven(at, seen)).isPresent()
+                        || running.filter(host -> RollbackDetector.proven(host, seen)).isPresent()
                 ? Optional.of(Kind.ROLLED_BACK)
                 : of(member);
     }

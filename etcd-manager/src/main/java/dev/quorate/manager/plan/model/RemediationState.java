@@ -10,16 +10,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// What whoever watches over a cluster has to remember to act on it unasked.
+/// Member conditions, recent restarts and replacements, and pause settings that automatic repair
+/// depends on.
 ///
-/// @param ailments of members that are not healthy
-/// @param restarts when the daemon tried to start the member of a host, by host, oldest first
-/// @param stopped the members that a person stopped and has not started again
-/// @param voters the members that have a vote according to the journal
-/// @param replacements when the daemon took out a voter for good
-/// @param additions when the daemon asked for a learner that has not come to a vote
-/// @param orders what a person has told the daemon to leave alone
-/// @param applied how many voters a command has last asked for; empty when no journal tells
+/// @param ailments the conditions of unhealthy members
+/// @param restarts the times of the daemon's restart attempts by host, oldest first
+/// @param stopped the members that an operator stopped and has not started again
+/// @param voters the voters according to the journal
+/// @param replacements the times at which the daemon removed a voter
+/// @param additions the times at which the daemon added a learner that has not been promoted
+/// @param orders the pause and maintenance settings
+/// @param applied the number of voters last applied by a command; empty if the journal has none
 public record RemediationState(
         Map<MemberId, MemberCondition> ailments,
         Map<String, List<Instant>> restarts,
@@ -29,7 +30,6 @@ public record RemediationState(
         List<Instant> additions,
         Suspensions orders,
         Optional<Integer> applied) {
-    /// Nothing to remember.
     public static final RemediationState NONE =
             new RemediationState(
                     Map.of(),
@@ -50,9 +50,9 @@ public record RemediationState(
         additions = List.copyOf(additions);
     }
 
-    /// What a person has told the daemon to leave alone.
+    /// An operator's suspensions of automatic repair.
     ///
-    /// @param maintenance by the name of the member's host
+    /// @param maintenance by host name
     public record Suspensions(Optional<Pause> pause, Map<String, Maintenance> maintenance) {
         public static final Suspensions NONE = new Suspensions(Optional.empty(), Map.of());
 
@@ -60,30 +60,30 @@ public record RemediationState(
             maintenance = Map.copyOf(maintenance);
         }
 
-        /// Whether a member is to be left alone now, whatever its host is called.
+        /// Returns whether a member is in maintenance, even if its host has been renamed.
         public boolean maintains(String member, Instant now) {
             return maintenance.values().stream()
                     .anyMatch(order -> order.member().equals(member) && order.holds(now));
         }
 
-        /// Whether anything is to be left alone now.
+        /// Returns whether a pause or any maintenance window is in effect.
         public boolean stand(Instant now) {
             return pause.isPresent()
                     || maintenance.values().stream().anyMatch(order -> order.holds(now));
         }
     }
 
-    /// Nothing is done to the cluster unasked.
+    /// Suspends automatic repair of the whole cluster.
     public record Pause(String reason, String person, Instant since) {}
 
-    /// Nothing is done to this member unasked until the time is over.
+    /// Suspends automatic repair of one member for a limited time.
     public record Maintenance(String member, String person, Instant since, Instant until) {
         public boolean holds(Instant now) {
             return now.isBefore(until);
         }
     }
 
-    /// How long a member has suffered from this.
+    /// Returns how long a member has had a condition, or zero if it does not have it.
     public Duration lasting(MemberId id, MemberCondition.Kind kind) {
         return Optional.ofNullable(ailments.get(id))
                 .filter(ailment -> ailment.kind() == kind)
@@ -91,7 +91,7 @@ public record RemediationState(
                 .orElse(Duration.ZERO);
     }
 
-    /// As it is once a member has been removed.
+    /// Returns the state after a member's removal.
     public RemediationState without(MemberId removed) {
         return new RemediationState(
                 ailments,

@@ -10,59 +10,59 @@ import dev.quorate.manager.spec.value.MemberId;
 import java.util.Map;
 import java.util.Optional;
 
-/// Tells a member whose data is an older copy of itself: a volume that was set back to a snapshot,
-/// a directory that was copied back.
+/// Detects members whose data was rolled back to an older copy, such as a volume snapshot.
 ///
-/// What a member was seen to have applied is in its log, since etcd writes before it acknowledges.
-/// A log that ends before that has forgotten what its member voted for and acknowledged: it is
-/// damaged like any other, and its id must not run again.
+/// etcd writes an entry before it acknowledges it, so every entry that a member was seen to apply
+/// is in its log. A shorter log means that the member has lost votes and acknowledgments. Its data
+/// counts as corrupt, and its ID must not run again.
 public final class RollbackDetector {
     private RollbackDetector() {}
 
-    /// The view in which members that do not run and were set back are damaged.
+    /// Returns a view in which stopped members with rolled-back data are marked as corrupt.
     ///
-    /// @param seen the highest applied index ever seen of each member
-    /// @param ailments as far as somebody watches; one that ran with old data has caught up since,
-    ///   and only they remember
+    /// @param seen the highest applied index observed for each member
+    /// @param ailments the daemon's conditions, the only evidence once a rolled-back member has run
+    ///   and caught up
     public static ClusterView marked(
             ClusterView view, Map<MemberId, Long> seen, Map<MemberId, MemberCondition> ailments) {
-        var hosts = view.hosts().stream().map(at -> marked(at, seen, ailments)).toList();
+        var hosts = view.hosts().stream().map(host -> marked(host, seen, ailments)).toList();
         return hosts.equals(view.hosts())
                 ? view
                 : new ClusterView(view.at(), view.membership(), hosts);
     }
 
     private static HostView marked(
-            HostView at, Map<MemberId, Long> seen, Map<MemberId, MemberCondition> ailments) {
-        var id = at.identity().filter(who -> !who.ofOthers()).flatMap(DataOwner::id);
-        if (id.isEmpty() || at.running() || at.data() != Data.PRESENT) {
-            return at;
+            HostView host, Map<MemberId, Long> seen, Map<MemberId, MemberCondition> ailments) {
+        var id = host.identity().filter(record -> !record.ofOthers()).flatMap(DataOwner::id);
+        if (id.isEmpty() || host.running() || host.data() != Data.PRESENT) {
+            return host;
         }
-        if (proven(at, seen)) {
-            return at.blaming(
+        if (proven(host, seen)) {
+            return host.blaming(
                     new Trouble(
                             true,
                             false,
-                            "rolled back: its log ends at entry %d, and it was seen at %d"
+                            "rolled back: log ends at index %d, but the member had applied index %d"
                                     .formatted(
-                                            at.signs().logEnd().orElseThrow(),
+                                            host.signs().logEnd().orElseThrow(),
                                             seen.get(id.get()))));
         }
         return remembered(id.get(), ailments)
-                ? at.blaming(new Trouble(true, false, "rolled back: it ran with an older log"))
-                : at;
+                ? host.blaming(
+                        new Trouble(true, false, "rolled back: the member ran with an older log"))
+                : host;
     }
 
-    /// Whether the log of the member on this host ends before what it was seen to have.
-    static boolean proven(HostView at, Map<MemberId, Long> seen) {
+    /// Returns whether the member's log ends before the highest index it was seen to apply.
+    static boolean proven(HostView host, Map<MemberId, Long> seen) {
         var known =
-                at.identity()
-                        .filter(who -> !who.ofOthers())
+                host.identity()
+                        .filter(record -> !record.ofOthers())
                         .flatMap(DataOwner::id)
                         .flatMap(id -> Optional.ofNullable(seen.get(id)));
         return known.isPresent()
-                && at.signs().logEnd().isPresent()
-                && at.signs().logEnd().getAsLong() < known.get();
+                && host.signs().logEnd().isPresent()
+                && host.signs().logEnd().getAsLong() < known.get();
     }
 
     public static boolean remembered(MemberId id, Map<MemberId, MemberCondition> ailments) {

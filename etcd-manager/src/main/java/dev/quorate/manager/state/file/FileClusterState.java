@@ -9,6 +9,7 @@ import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterState;
 import dev.quorate.manager.state.Journal;
@@ -27,9 +28,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// The directory of one cluster: its specification, certificates, journal and records.
+/// Stores one cluster's spec, certificates, journal and records in a directory.
 public final class FileClusterState implements ClusterState {
-    /// Who manages the cluster, in what an escrow has of it.
+    /// The name of the file that holds the manager's identity in an escrow.
     public static final String MANAGER = "manager.json";
 
     private static final Logger LOG = LoggerFactory.getLogger(FileClusterState.class);
@@ -59,12 +60,13 @@ public final class FileClusterState implements ClusterState {
         return directory.resolve("record.json");
     }
 
-    /// Only there when the cluster was brought back from an escrow.
+    /// Returns the file with the previous manager's identity. It exists only after recovery from an
+    /// escrow.
     Path formerManager() {
         return directory.resolve(MANAGER);
     }
 
-    /// What [#MANAGER] is to hold.
+    /// Returns the content of [#MANAGER] for an escrow.
     public byte[] manager() throws IOException {
         var former = formerManager();
         return Files.readAllBytes(
@@ -73,7 +75,7 @@ public final class FileClusterState implements ClusterState {
                         : directory.resolve("../..").normalize().resolve(StateDirectory.IDENTITY));
     }
 
-    /// Keeps that it was ended before it was proven to be what it was made from.
+    /// Records that the cluster was destroyed before its restore was verified.
     public void giveUp() throws IOException {
         DurableFiles.replace(givenUpFile(), new byte[0]);
     }
@@ -83,21 +85,21 @@ public final class FileClusterState implements ClusterState {
     }
 
     private Path givenUpFile() {
-        return directory.resolve("given-up");
+        return directory.resolve("restore-abandoned");
     }
 
-    /// Changes whenever its record does.
+    /// Returns a stamp that changes with the record.
     public FileStamp recordStamp() throws IOException {
         return FileStamp.of(recordFile());
     }
 
-    /// Changes whenever its specification or its record does.
+    /// Returns stamps that change with the spec or the record.
     public List<FileStamp> stamp() throws IOException {
         return List.of(FileStamp.of(specFile()), recordStamp());
     }
 
-    /// Whether this program may write here: not where a newer one has, nor in the home of another
-    /// user, who could not read it. Whoever only looks leaves nothing behind there.
+    /// Returns whether this process may write here. It may not if the state directory belongs to a
+    /// newer version or to another user, who could not read the new files.
     public boolean writable() {
         try {
             StateDirectory.requireWritable(directory);
@@ -160,17 +162,16 @@ public final class FileClusterState implements ClusterState {
         return byId;
     }
 
-    /// Without it, a member that was set back to older data would be started, and could vote
-    /// against what it has acknowledged. Only a person knows that there is none.
+    /// Returns the error for a corrupt index file. Without the file, a rolled-back member could
+    /// start and contradict its earlier acknowledgments. Only an operator can rule that out.
     private static OperatorException indexesDamaged(Path file, RuntimeException cause) {
         return new OperatorException(
                 Failure.FAILED,
                 ErrorCode.RECORD_DAMAGED,
-                "%s is damaged: it tells whose data was set back to an older copy".formatted(file),
+                "cannot check for rolled-back member data: %s is corrupt".formatted(file),
                 "Nothing was changed.",
-                "restore it from a copy; or, if no member's data was set back, as to a snapshot of"
-                        + " its disk, remove it, and it is made anew: rm "
-                        + file,
+                "restore the file from a copy\nrm %s  # only if no member's data was rolled back, for example to a disk snapshot"
+                        .formatted(file),
                 cause);
     }
 
@@ -184,23 +185,23 @@ public final class FileClusterState implements ClusterState {
 
     @Override
     public Suspensions orders() throws IOException {
-        var file = directory.resolve("records").resolve("orders.json");
+        var file = directory.resolve("records").resolve("suspensions.json");
         return Files.exists(file) ? StateDirectory.read(file, Suspensions.class) : Suspensions.NONE;
     }
 
     public void writeOrders(Suspensions orders) throws IOException {
-        new RecordFile<>(records().resolve("orders.json"), Suspensions.class).write(orders);
+        new RecordFile<>(records().resolve("suspensions.json"), Suspensions.class).write(orders);
     }
 
     @Override
     public Map<MemberId, MemberCondition> ailments() throws IOException {
-        var file = directory.resolve("records").resolve("ailments.json");
+        var file = directory.resolve("records").resolve("conditions.json");
         if (!Files.exists(file)) {
             return Map.of();
         }
         var byId = new TreeMap<MemberId, MemberCondition>();
-        StateDirectory.read(file, Ailments.class)
-                .ailments()
+        StateDirectory.read(file, Conditions.class)
+                .conditions()
                 .forEach((id, ailment) -> byId.put(MemberId.parse(id), ailment));
         return byId;
     }
@@ -209,14 +210,14 @@ public final class FileClusterState implements ClusterState {
     public void writeAilments(Map<MemberId, MemberCondition> ailments) throws IOException {
         var byText = new TreeMap<String, MemberCondition>();
         ailments.forEach((id, ailment) -> byText.put(id.toString(), ailment));
-        new RecordFile<>(records().resolve("ailments.json"), Ailments.class)
-                .write(new Ailments(1, byText));
+        new RecordFile<>(records().resolve("conditions.json"), Conditions.class)
+                .write(new Conditions(1, byText));
     }
 
-    /// One that is damaged is replaced by the next, and nobody is kept from anything until then.
+    /// Treats a corrupt file as missing. The next decision overwrites it.
     @Override
     public Optional<ReconcileStatus> watchNote() throws IOException {
-        var file = directory.resolve("records").resolve("watch.json");
+        var file = directory.resolve("records").resolve("reconcile-status.json");
         try {
             return Files.exists(file)
                     ? Optional.of(StateDirectory.read(file, ReconcileStatus.class))
@@ -225,31 +226,32 @@ public final class FileClusterState implements ClusterState {
             LOG.atWarn()
                     .addKeyValue("cluster", name())
                     .addKeyValue("problem", damaged.problem())
-                    .log("what was last decided is not known");
+                    .log("cannot read the daemon's last decision");
             return Optional.empty();
         }
     }
 
     @Override
     public void write(ReconcileStatus note) throws IOException {
-        new RecordFile<>(records().resolve("watch.json"), ReconcileStatus.class).write(note);
+        new RecordFile<>(records().resolve("reconcile-status.json"), ReconcileStatus.class)
+                .write(note);
     }
 
     public EventLog chronicle() throws IOException {
-        return new EventLog(records().resolve("decisions.jsonl"));
+        return new EventLog(records().resolve("events.jsonl"));
     }
 
     @Override
-    public void enter(EventLog.Entry entry) throws IOException {
+    public void enter(ClusterEvent entry) throws IOException {
         chronicle().append(entry);
     }
 
     @Override
-    public List<EventLog.Entry> lasting() throws IOException {
+    public List<ClusterEvent> lasting() throws IOException {
         return chronicle().lasting();
     }
 
-    /// For a file that holders of several roles append to: held until closed.
+    /// Locks the files to which holders of different roles append.
     public FileLock appending() throws IOException {
         return FileLock.of(records().resolve("append.lock"));
     }
@@ -258,7 +260,7 @@ public final class FileClusterState implements ClusterState {
         return DurableFiles.directory(directory.resolve("records"));
     }
 
-    record Ailments(int format, Map<String, MemberCondition> ailments) {}
+    record Conditions(int format, Map<String, MemberCondition> conditions) {}
 
     record Indexes(int format, Map<String, Long> applied) {}
 }

@@ -25,18 +25,18 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 
-/// Who may act, on this machine.
+/// Implements locks with files on the local machine.
 ///
-/// Each epoch is a file of its own, made by a link that only one process can make; the highest
-/// holds. Its heartbeat is the time of the file. So nobody ever waits for a lock that a process
-/// keeps which was stopped in the middle.
+/// Each epoch is a file, created with a hard link that only one process can make. The highest epoch
+/// holds the lock, and the file's modification time is its heartbeat. A suspended process therefore
+/// cannot block others indefinitely.
 ///
-/// @param past tells of epochs that were: they go on, also where their files are lost
+/// @param past lets epochs continue if their files are lost
 public record FileLockManager(Path directory, Past past) implements LockManager {
-    /// What else remembers epochs.
+    /// A second source of past epochs.
     @FunctionalInterface
     public interface Past {
-        /// The highest one of an operation, 0 for none. Asked only where no file tells.
+        /// Returns the highest epoch of any operation, or 0. Called only if there is no lock file.
         long highestEpoch() throws IOException;
     }
 
@@ -47,14 +47,14 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
     private static final Logger LOG = LoggerFactory.getLogger(FileLockManager.class);
     private static final Duration HEARTBEAT = Duration.ofMillis(500);
 
-    /// How long a silent holder is watched before it is taken to hang: the clock may have jumped,
-    /// or the whole machine may have slept.
+    /// The time to watch a stale heartbeat before taking over. The clock may have jumped, or the
+    /// machine may have slept.
     private static final Duration LISTENING = Duration.ofMillis(1_200);
 
     private static final Duration LOOK_AGAIN = Duration.ofMillis(100);
 
-    /// How long the daemon may take to come to the next boundary between two steps: to stop a
-    /// member is the longest step there is.
+    /// The time the daemon may take to finish its current step. Stopping a member is the longest
+    /// step.
     private static final Duration YIELD_MAX = Duration.ofSeconds(40);
 
     @Override
@@ -110,7 +110,7 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
     @Override
     public Optional<Holder> claimant(Role role) throws IOException {
         var file = directory.resolve(claim(role));
-        // Whoever still waits asks again and again; one that was suspended does not.
+        // A waiting process refreshes its claim, but a suspended one does not.
         return read(file)
                 .filter(FileLockManager::running)
                 .filter(_ -> modified(file).filter(FileLockManager::fresh).isPresent());
@@ -149,13 +149,14 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
             return hold;
         } finally {
             if (!taken) {
-                // Its heart would beat for as long as this process lives.
+                // Otherwise the heartbeat would continue until this process exits.
                 hold.close();
             }
         }
     }
 
-    /// Whoever comes or goes meanwhile has a file: then it is another's turn.
+    /// Returns the last epoch from the journal if there is no lock file. If a file appears
+    /// meanwhile, another process has won.
     private long past(Role role) throws IOException {
         if (role != Role.OPERATION || !epochs(role).isEmpty()) {
             return 0;
@@ -169,9 +170,8 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
         return new Holder(
                 what,
                 self.pid(),
-                self.info().startInstant().orElse(Instant.EPOCH),
                 ProcessStart.of(self.pid()),
-                Optional.of(ProcessStart.namespace()),
+                ProcessStart.namespace(),
                 person,
                 yields,
                 epoch,
@@ -192,7 +192,8 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
         return current(role).filter(holder -> !holder.released() && running(holder));
     }
 
-    /// What lies further ahead was written before the clock was set back.
+    /// Treats a heartbeat far in the future as stale, because it was written before the clock was
+    /// set back.
     private static boolean fresh(Instant beat) {
         return Duration.between(beat, Instant.now()).abs().compareTo(SILENCE_MAX) < 0;
     }
@@ -215,12 +216,10 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
         return false;
     }
 
-    /// Whoever has the pid of a holder from an older program is taken for it: its heartbeat
-    /// decides. So it does of one in another container.
+    /// Returns whether the holder's process may exist. For a holder in another container, only the
+    /// heartbeat decides.
     private static boolean running(Holder holder) {
-        if (holder.namespace()
-                .filter(other -> !other.equals(ProcessStart.namespace()))
-                .isPresent()) {
+        if (!holder.namespace().equals(ProcessStart.namespace())) {
             return true;
         }
         return ProcessStart.of(holder.pid())
@@ -229,7 +228,7 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
     }
 
     private static String prefix(Role role) {
-        return role.name().toLowerCase(Locale.ROOT) + ".hold.";
+        return role.name().toLowerCase(Locale.ROOT) + ".lock.";
     }
 
     private static String claim(Role role) {
@@ -252,7 +251,7 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
         }
     }
 
-    /// In rising order.
+    /// Returns the epochs in ascending order.
     private List<Long> epochs(Role role) throws IOException {
         var epochs = new ArrayList<Long>();
         try (var files = Files.newDirectoryStream(directory, prefix(role) + "*.json")) {
@@ -292,7 +291,7 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
             this.role = role;
             this.mine = mine;
             this.file = file;
-            // It must go on while disks hang, which virtual threads would wait for together.
+            // Use a platform thread, because hung disks can block all carriers of virtual threads.
             this.heart = Thread.ofPlatform().daemon().name("heartbeat").start(this::beat);
         }
 
@@ -319,7 +318,8 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
                 try {
                     Files.setLastModifiedTime(file, FileTime.from(Instant.now()));
                 } catch (IOException missed) {
-                    // The next beat tries again; without any, others take over, as they should.
+                    // The next heartbeat retries. If all of them fail, another process takes over,
+                    // as intended.
                     LOG.debug("missed a heartbeat", missed);
                 }
             }

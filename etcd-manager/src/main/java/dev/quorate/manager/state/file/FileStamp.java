@@ -8,10 +8,10 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.util.Objects;
 
-/// Tells a file from what it was before without reading it. Ours are replaced as a whole, so that
-/// each change shows.
+/// Detects changes to a file without reading it. State files are replaced atomically, so every
+/// change alters the stamp.
 ///
-/// @param key tells files apart that have one name after another
+/// @param key distinguishes successive files with the same name
 public record FileStamp(FileTime modifiedAt, long bytes, Object key) {
     private static final FileStamp MISSING = new FileStamp(FileTime.fromMillis(0), -1, "");
 

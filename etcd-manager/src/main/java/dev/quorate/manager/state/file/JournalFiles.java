@@ -23,11 +23,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// A journal as files, one an operation, one JSON line an entry. A torn last line was never
-/// announced and is ignored.
+/// Stores a journal as one file per operation, with one line of JSON per entry. A torn last line
+/// was never acknowledged and is ignored.
 ///
-/// It is looked at all the time, and grows for years. Nothing is added to an operation that is
-/// over, so its file is read once.
+/// The journal is read constantly and grows for years. Closed operations never change, so their
+/// files are read only once.
 final class JournalFiles implements Journal.JournalStorage {
     private static final String SUFFIX = ".jsonl";
 
@@ -92,7 +92,7 @@ final class JournalFiles implements Journal.JournalStorage {
         var file = file(operation);
         var fresh = !Files.exists(file);
         if (fresh) {
-            // Some operations hold nothing, which would have asked.
+            // Some operations take no lock, so they have not been checked yet.
             StateDirectory.requireWritable(directory);
         }
         try (var channel = DurableFiles.append(file)) {
@@ -125,7 +125,7 @@ final class JournalFiles implements Journal.JournalStorage {
     }
 
     private static List<JournalEntry> read(Path file) throws IOException {
-        // A torn line may end within a character, which `readString` refuses.
+        // A torn line may end in the middle of a character, which `readString` rejects.
         var text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
         var entries = new ArrayList<JournalEntry>();
         var lines = text.split("\n", -1);
@@ -136,10 +136,11 @@ final class JournalFiles implements Journal.JournalStorage {
                 throw new OperatorException(
                         Failure.FAILED,
                         ErrorCode.JOURNAL_DAMAGED,
-                        "%s, line %d is not readable: %s"
+                        "cannot parse %s, line %d: %s"
                                 .formatted(file, i + 1, damaged.getOriginalMessage()),
                         "Nothing was changed.",
-                        "move the file away after reading it; what the cluster is will be observed",
+                        "inspect the file, then move it out of the journal directory; Quorate"
+                                + " observes the cluster's current state",
                         damaged);
             }
         }

@@ -22,53 +22,50 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Everything that the manager keeps on its own disk: `$QUORATE_HOME`.
+/// The directory that contains all of Quorate's local state: `$QUORATE_HOME`.
 ///
-/// An older program reads a newer one's home but refuses to write to it.
+/// A state directory written by a newer version can be read but not written.
 public final class StateDirectory {
     private static final int FORMAT = 1;
 
-    /// Who this manager is.
-    static final String IDENTITY = "home.json";
+    /// The file that identifies this manager.
+    static final String IDENTITY = "instance.json";
 
     private static final String OTHER_STORE = "store-";
 
     private final Path root;
 
-    /// Empty until this home is made, and not read twice.
+    /// Empty until the directory is created, then cached.
     private volatile Optional<Identity> identity = Optional.empty();
 
     private StateDirectory(Path root) {
         this.root = root;
     }
 
-    /// @param managerUid who this manager is to the hosts: another home is another manager
+    /// @param managerUid identifies this manager to hosts; each state directory has its own
     record Identity(int format, String managerUid) {}
 
-    /// Opens the home. One that does not exist reads as empty, and is made by the first write.
+    /// Opens a state directory. A missing directory reads as empty and is created by the first
+    /// write.
     ///
-    /// @throws OperatorException when it is closed to this user
+    /// @throws OperatorException if this user may not read it
     public static StateDirectory open(Path root) throws IOException {
         var home = new StateDirectory(root);
         try {
             home.identity = Optional.of(read(home.file(), Identity.class));
         } catch (NoSuchFileException _) {
-            // Nobody has written there yet.
+            // The directory has not been initialized yet.
         } catch (AccessDeniedException closed) {
-            throw ofAnother(
-                    root,
-                    owner(home.file()),
-                    "and %s may not read it".formatted(System.getProperty("user.name")),
-                    closed);
+            throw ofAnother(root, owner(home.file()), "read", closed);
         }
         return home;
     }
 
-    /// Refuses to write where a newer Quorate has: it could not read what this one leaves out. So
-    /// too in the home of another user: no other can read what one writes, and the daemon there
-    /// would heal nothing any more. Whoever only reads need not ask.
+    /// Refuses to write to the state directory of a newer version or of another user. A newer
+    /// version could not read this version's files. Another user could not read them either, which
+    /// would stop that user's daemon from repairing clusters.
     ///
-    /// @param inside a directory of the home
+    /// @param inside a directory within the state directory
     static void requireWritable(Path inside) throws IOException {
         var root = inside.toAbsolutePath();
         while (!Files.exists(root.resolve(IDENTITY))) {
@@ -79,23 +76,18 @@ public final class StateDirectory {
         }
         requireKnownFormat(root);
         var owner = Files.getOwner(root.resolve(IDENTITY));
-        // Some file systems give what a user writes to somebody else.
+        // Create a file to find out, because some file systems map the owner to another user.
         var written = Files.createTempFile(inside, ".", ".partial");
         try {
             if (!Files.getOwner(written).equals(owner)) {
-                throw ofAnother(
-                        root,
-                        owner,
-                        "whose daemon could not read what %s writes there"
-                                .formatted(System.getProperty("user.name")),
-                        null);
+                throw ofAnother(root, owner, "write to", null);
             }
         } finally {
             Files.delete(written);
         }
     }
 
-    /// Of a file, or of what closes the way to it.
+    /// Returns the owner of a file, or of its nearest visible ancestor.
     private static UserPrincipal owner(Path file) throws IOException {
         var place = file.toAbsolutePath();
         while (!Files.exists(place) && place.getParent() != null) {
@@ -105,11 +97,12 @@ public final class StateDirectory {
     }
 
     private static OperatorException ofAnother(
-            Path root, UserPrincipal owner, String so, @Nullable Throwable cause) {
+            Path root, UserPrincipal owner, String verb, @Nullable Throwable cause) {
         return new OperatorException(
                 Failure.HOST_ACCESS,
                 ErrorCode.STATE_DIR_WRONG_OWNER,
-                "%s belongs to %s, %s".formatted(root, owner.getName(), so),
+                "cannot %s state directory %s as %s: it belongs to %s"
+                        .formatted(verb, root, System.getProperty("user.name"), owner.getName()),
                 "Nothing was changed.",
                 "sudo -u %s QUORATE_HOME=%s quorate ...".formatted(owner.getName(), root),
                 cause);
@@ -125,17 +118,17 @@ public final class StateDirectory {
             throw new OperatorException(
                     Failure.REFUSED,
                     ErrorCode.STATE_DIR_TOO_NEW,
-                    "%s was written by a newer Quorate (format %d, this one writes %d)"
+                    "cannot write to state directory %s: it was written by a newer Quorate version (format %d, this version writes %d)"
                             .formatted(root, format, FORMAT),
                     "Nothing was changed.",
-                    "use that Quorate, or another home: QUORATE_HOME=DIR quorate ...");
+                    "use the newer Quorate version, or set QUORATE_HOME to another directory");
         }
     }
 
     private Identity made() throws IOException {
         if (identity.isEmpty()) {
             DurableFiles.directory(root);
-            try (var _ = FileLock.of(root.resolve("home.lock"))) {
+            try (var _ = FileLock.of(root.resolve("state.lock"))) {
                 if (!Files.exists(file())) {
                     new RecordFile<>(file(), Identity.class)
                             .write(new Identity(FORMAT, UUID.randomUUID().toString()));
@@ -154,30 +147,30 @@ public final class StateDirectory {
         return made().managerUid();
     }
 
-    /// Who manages a cluster to its hosts: this manager, unless the cluster was brought back from
-    /// an escrow. Its members know no other than the one that they had.
+    /// Returns the manager ID that a cluster's hosts expect. After recovery from an escrow, that is
+    /// the previous manager's ID.
     public String managerUid(FileClusterState cluster) throws IOException {
         var former = cluster.formerManager();
         return Files.exists(former) ? read(former, Identity.class).managerUid() : managerUid();
     }
 
-    /// Who watches over the clusters of this home: one daemon at a time.
+    /// Returns the locks that allow only one daemon per state directory.
     public LockManager watch() throws IOException {
         made();
-        return new FileLockManager(DurableFiles.directory(root.resolve("watch")));
+        return new FileLockManager(DurableFiles.directory(root.resolve("daemon")));
     }
 
-    /// Room for what a store has of clusters that are not known here.
+    /// Returns scratch space for backups of clusters that are not managed here.
     public Path scratch() throws IOException {
         return DurableFiles.directoryOfOwner(root.resolve("scratch"));
     }
 
-    /// Where drills take place, each in a home of its own.
+    /// Returns the parent of the drills' state directories.
     public Path drills() throws IOException {
         return DurableFiles.directory(root.resolve("drills"));
     }
 
-    /// The homes of drills that are under way, and of those that were killed.
+    /// Returns the state directories of running and killed drills.
     public List<StateDirectory> drilling() throws IOException {
         var drills = root.resolve("drills");
         if (!Files.isDirectory(drills)) {
@@ -192,12 +185,12 @@ public final class StateDirectory {
         return homes;
     }
 
-    /// Where backups go by default.
+    /// Returns the default backup store.
     public Path store() {
         return root.resolve("store");
     }
 
-    /// The same for a new cluster: an earlier one of its name keeps the place that it has.
+    /// Returns a default backup store that has no backups of an earlier cluster with this name.
     public Path storeFor(String newCluster) {
         var place = store();
         for (int next = 2; Files.exists(place.resolve(newCluster)); next++) {
@@ -206,12 +199,12 @@ public final class StateDirectory {
         return place;
     }
 
-    /// Whether a directory is one that [#storeFor] has given out beside the usual one.
+    /// Returns whether a directory is an additional store chosen by [#storeFor].
     public boolean isStoreOfOne(Path place) {
         return place.startsWith(root) && root.relativize(place).toString().startsWith(OTHER_STORE);
     }
 
-    /// The names of all clusters that have a record here, destroyed ones included.
+    /// Lists the names of all registered clusters, including destroyed ones.
     public List<String> clusters() throws IOException {
         var directory = root.resolve("clusters");
         if (!Files.isDirectory(directory)) {
@@ -225,7 +218,7 @@ public final class StateDirectory {
         }
     }
 
-    /// @param name whatever a person typed: what cannot be a cluster's name is not looked for
+    /// @param name untrusted input; an invalid cluster name is never resolved as a path
     public Optional<FileClusterState> cluster(String name) {
         if (!DnsLabel.fits(name)) {
             return Optional.empty();
@@ -236,15 +229,15 @@ public final class StateDirectory {
                 : Optional.empty();
     }
 
-    /// A new cluster's directory; its record is the caller's first write.
+    /// Creates a cluster's directory. The caller writes its record.
     public FileClusterState newCluster(String name) throws IOException {
         made();
         return new FileClusterState(DurableFiles.directory(root.resolve("clusters").resolve(name)));
     }
 
-    /// Moves the record of a destroyed cluster out of the way of a new one with its name.
+    /// Moves a destroyed cluster's directory so that its name can be reused.
     ///
-    /// @return where it is now
+    /// @return the new location
     public Path retire(String name, String uid) throws IOException {
         var retired = DurableFiles.directory(root.resolve("retired").resolve(uid));
         Files.move(root.resolve("clusters").resolve(name), retired.resolve(name));
@@ -253,7 +246,7 @@ public final class StateDirectory {
         return retired.resolve(name);
     }
 
-    /// Destroyed clusters of a name that another has by now.
+    /// Returns the destroyed clusters whose name has been reused.
     public List<FileClusterState> retired(String name) throws IOException {
         var retired = root.resolve("retired");
         if (!Files.isDirectory(retired)) {
@@ -267,19 +260,19 @@ public final class StateDirectory {
         }
     }
 
-    /// From the choice of ports for new members until a specification claims them: held until
-    /// closed. Taken before [#lock()], never after it.
+    /// Locks port allocation, from choosing ports until they are saved in a spec. Take this lock
+    /// before [#lock()], never after it.
     public FileLock choosingPorts() throws IOException {
         made();
         requireWritable(root);
         return FileLock.of(root.resolve("ports.lock"));
     }
 
-    /// Serialises what must not be done twice, such as recording a name: held until closed.
+    /// Locks the state directory for changes such as registering a cluster name.
     public FileLock lock() throws IOException {
         made();
         requireWritable(root);
-        return FileLock.of(root.resolve("home.lock"));
+        return FileLock.of(root.resolve("state.lock"));
     }
 
     /// Reads a record that must exist.

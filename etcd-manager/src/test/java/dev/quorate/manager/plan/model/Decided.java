@@ -8,11 +8,11 @@ import dev.quorate.manager.plan.model.Decision.Refuse;
 
 import java.util.List;
 
-/// What was decided, as tests want to read it.
+/// Helpers for asserting on decisions.
 public final class Decided {
     private Decided() {}
 
-    /// The kinds of all steps of a plan, in their order.
+    /// Lists the types of a plan's steps, in order.
     public static List<String> steps(PlanPreview preview) {
         return preview.steps().stream()
                 .map(proceed -> proceed.step().getClass().getSimpleName())
@@ -24,7 +24,7 @@ public final class Decided {
         return ((Proceed) decision).step();
     }
 
-    /// The code of a refusal.
+    /// Returns the error code of a refusal.
     public static dev.quorate.ErrorCode refusal(Decision decision) {
         assertThat(decision).isInstanceOf(Refuse.class);
         return ((Refuse) decision).code();

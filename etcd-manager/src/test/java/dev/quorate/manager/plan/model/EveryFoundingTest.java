@@ -37,23 +37,23 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/// Founds a cluster, anew and from a backup, from wherever an earlier attempt may have been left:
-/// every host in every state. What follows is as in [EveryShapeTest]; besides, no step may use
-/// another token than that of this attempt.
+/// Bootstraps new and restored clusters from every combination of host states that an earlier
+/// attempt can leave. Checks the invariants of [EveryShapeTest], and that every step uses this
+/// attempt's cluster token.
 class EveryFoundingTest {
     private static final String RUN = "run-1";
 
-    /// What bore the name before had a token of its own.
+    /// The token of an earlier cluster with the same name.
     private static final String EARLIER = "run-0";
 
     private static final int ROUNDS_MAX = 40;
-    private static final ProbeResult SILENT = new ProbeResult.NoResponse("nothing is said");
+    private static final ProbeResult SILENT = new ProbeResult.NoResponse("no response");
 
-    /// How a host may be found.
+    /// The possible states of a host.
     private enum Place {
         VACANT,
         PERMITTED,
-        /// Started, and ended before it could write anything.
+        /// The member exited before it could write any data.
         NEVER_BEGAN,
         STOPPED,
         RUNNING,
@@ -72,14 +72,15 @@ class EveryFoundingTest {
         }
     }
 
-    /// A member is latched when all serve: what is empty beside it has lost everything.
+    /// Returns whether the bootstrap cannot finish. IDs are recorded only after all members are
+    /// healthy, so an empty host next to a joined one has lost its data.
     private static boolean hopeless(List<Place> places) {
         return places.stream().anyMatch(Place::obstacle)
                 || (places.contains(Place.JOINED) && places.stream().anyMatch(Place::empty));
     }
 
     @Test
-    void everyFoundingIsFinishedOrLeftAsItIs() {
+    void everyBootstrapCompletesOrIsRefusedWithoutChanges() {
         var steps = 0;
         for (var size : List.of(1, 3, 5)) {
             var placements =
@@ -94,7 +95,7 @@ class EveryFoundingTest {
         assertThat(steps).isGreaterThan(3_000);
     }
 
-    /// Every multiset of places: the order of hosts matters to no rule.
+    /// Returns every multiset of host states. No rule depends on the order of hosts.
     private static List<List<Place>> places(int size) {
         if (size == 0) {
             return List.of(List.of());
@@ -148,7 +149,7 @@ class EveryFoundingTest {
                 }
             }
         }
-        throw new AssertionError("%s, %s: no end".formatted(places, intent));
+        throw new AssertionError("%s, %s: did not finish".formatted(places, intent));
     }
 
     private static void check(String what, ClusterView view, PlanStep step, Stage permitted) {
@@ -191,7 +192,7 @@ class EveryFoundingTest {
                     PlanStep.StopMember _,
                     PlanStep.MoveLeader _,
                     PlanStep.QuarantineData _ ->
-                    throw new AssertionError(what + " in a founding");
+                    throw new AssertionError(what + " during bootstrap");
         }
     }
 

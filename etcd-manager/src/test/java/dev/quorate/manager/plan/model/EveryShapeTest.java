@@ -37,22 +37,21 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/// Walks every cluster of one to seven members, each in every condition, under every intent, and
-/// checks on each step that would be taken what no step may ever break. What is asked of one member
-/// is asked of one in each condition.
+/// Plans every intent for every cluster of one to seven members in every combination of conditions,
+/// and checks the invariants on each step. An intent that names a member is tried with a member in
+/// each condition.
 ///
-/// The checks compute the arithmetic anew from what is known to be true of the shape: they share no
-/// code with the planner's own gate.
+/// The checks compute quorum from the known shape and share no code with the planner's guard.
 ///
-/// Foundings are walked in [EveryFoundingTest]. The last two invariants of the architecture are
-/// about backups, and no step of the planner: see `BackupsTest` and `RetentionPolicyTest`.
+/// [EveryFoundingTest] covers bootstrap. The architecture's last two invariants concern backups:
+/// see `BackupsTest` and `RetentionPolicyTest`.
 @Tag("alone")
 class EveryShapeTest {
     private static final List<String> VERSIONS = List.of("3.4.23", "3.6.16");
     private static final int ROUNDS_MAX = 120;
 
     @Test
-    void noStepBreaksAnInvariantFromAnyShape() {
+    void noStepViolatesAnInvariant() {
         var steps =
                 allShapes().parallelStream().flatMap(members -> walks(members).stream()).toList();
 
@@ -76,9 +75,9 @@ class EveryShapeTest {
         return steps;
     }
 
-    /// A call that was held up, or another hand, may have added one.
+    /// Such a learner can come from a delayed request or from outside Quorate.
     @Test
-    void aLearnerThatNoJournalExplainsGetsNoVoteUnlessAPersonNamesIt() {
+    void unexpectedLearnerIsPromotedOnlyOnRequest() {
         for (var members : allShapes()) {
             var shape = new Shape(members, 2, EtcdVersion.parse("3.6.16"));
             var learner = learner(shape);
@@ -105,7 +104,7 @@ class EveryShapeTest {
     }
 
     @Test
-    void everyShapeWithAQuorumAndReachableHostsIsMadeWhole() {
+    void reconcileConvergesWithQuorumAndReachableHosts() {
         for (var members : allShapes()) {
             if (members.contains(Condition.UNKNOWN)
                     || members.stream().filter(Condition::learner).count() > 1) {
@@ -127,9 +126,9 @@ class EveryShapeTest {
     }
 
     @Test
-    void everyShapeWithAQuorumAndReachableHostsHealsByItself() {
+    void automaticRepairConvergesWithQuorumAndReachableHosts() {
         for (var members : allShapes()) {
-            // What runs is never replaced unasked, however long it does not serve.
+            // A running member is never replaced automatically, however long it is unhealthy.
             if (members.contains(Condition.UNKNOWN)
                     || members.contains(Condition.BEHIND)
                     || members.stream().filter(Condition::learner).count() > 1) {
@@ -173,7 +172,8 @@ class EveryShapeTest {
         return intents;
     }
 
-    /// The first healthy one leads: where all are healthy, the last stands for those that follow.
+    /// The first healthy member is the leader. If all are healthy, the last one represents the
+    /// followers.
     private static boolean firstOfItsKind(List<Condition> members, int index) {
         var condition = members.get(index);
         return members.indexOf(condition) == index
@@ -187,8 +187,8 @@ class EveryShapeTest {
                 .map(condition -> new MemberId(shape.members().indexOf(condition) + 1));
     }
 
-    /// Every multiset of conditions: the order of members matters to no rule. One is behind only
-    /// where others have a quorum.
+    /// Returns every multiset of conditions, since no rule depends on the order of members. A
+    /// member lags only if the others have quorum.
     private static List<List<Condition>> allShapes() {
         var shapes = new ArrayList<List<Condition>>();
         for (int size = 1; size <= 7; size++) {
@@ -248,7 +248,7 @@ class EveryShapeTest {
                 }
             }
         }
-        throw new AssertionError("%s, %s: no end".formatted(shape, intent));
+        throw new AssertionError("%s, %s: did not finish".formatted(shape, intent));
     }
 
     private static void check(
@@ -325,7 +325,7 @@ class EveryShapeTest {
                 .isNotEqualTo(Optional.of(remove.id()));
     }
 
-    /// One that runs and does not serve may still be what the quorum rests on.
+    /// Quorum may depend on a running member even if it is unresponsive.
     private static void checkStop(
             Supplier<String> what, ClusterView view, StopMember stop, long voters, long healthy) {
         var member = memberOn(view, view.host(stop.host()).orElseThrow());
@@ -350,7 +350,7 @@ class EveryShapeTest {
         assertThat(start.mode()).as(what).isInstanceOf(StartMode.Join.class);
     }
 
-    /// A refusal leaves nothing undone that is always safe: every intact member has been started.
+    /// Checks that every intact member was started before the refusal, which is always safe.
     private static void checkRefusal(Shape shape, Intent intent, ClusterView view, Refuse refuse) {
         Supplier<String> what = () -> "%s, %s: %s".formatted(shape, intent, refuse);
         assertThat(refuse.hazard()).as(what).isNotBlank();
@@ -373,7 +373,7 @@ class EveryShapeTest {
                 .findFirst();
     }
 
-    /// Of its own: not [MemberView#healthy()].
+    /// Computes health independently of [MemberView#healthy()].
     private static boolean serves(MemberView seen) {
         return seen.host()
                 .filter(HostView::reachable)

@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 
-/// What a member suffers from, and for how long it was seen to.
+/// Tests how member conditions and their durations are tracked.
 class MemberConditionTest {
     private static final MemberId SECOND = new MemberId(2);
 
@@ -25,7 +25,7 @@ class MemberConditionTest {
     }
 
     @Test
-    void countsWatchedTimeAloneTowardsAGrace() {
+    void countsOnlyObservedTime() {
         var wiped = Shape.of(HEALTHY, WIPED, HEALTHY).view();
         var withoutList = new ClusterView(Shape.NOW, Optional.empty(), wiped.hosts());
         var healthy = Shape.of(HEALTHY, HEALTHY, HEALTHY).view();
@@ -44,7 +44,7 @@ class MemberConditionTest {
     }
 
     @Test
-    void anotherAilmentBeginsAnew() {
+    void restartsDurationWhenConditionChanges() {
         var wiped = Shape.of(HEALTHY, WIPED, HEALTHY).view();
         var unseen = Shape.of(HEALTHY, UNKNOWN, HEALTHY).view();
         var lasting = Map.of(SECOND, new MemberCondition(Kind.DATA_LOST, seconds(500)));
@@ -56,7 +56,7 @@ class MemberConditionTest {
     }
 
     @Test
-    void remembersThatAMemberRanWithOlderData() {
+    void keepsRolledBackConditionAfterMemberCatchesUp() {
         var cluster = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY);
         var back = cluster.showing(2, RollbackDetectorTest.logEnd(40)).view();
 

@@ -19,7 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-/// What a person paused, maintains or stopped is left alone.
+/// Tests that automatic repair respects pauses, maintenance windows and stopped members.
 class OrdersTest {
     private static final Instant NOW = WatchedCluster.NOW;
     private static final Duration LONG = Duration.ofSeconds(99);
@@ -34,7 +34,7 @@ class OrdersTest {
     }
 
     @Test
-    void leavesAMemberInMaintenanceAloneUntilTheTimeIsOver() {
+    void skipsMemberUntilMaintenanceEnds() {
         for (var condition : List.of(DEAD, WIPED)) {
             var cluster =
                     WatchedCluster.of(HEALTHY, condition, HEALTHY).ailing(2, Kind.DATA_LOST, LONG);
@@ -45,7 +45,7 @@ class OrdersTest {
     }
 
     @Test
-    void replacesNobodyWhileALearnerIsLeftAlone() {
+    void doesNotReplaceMembersWhileLearnerIsInMaintenance() {
         var shape = Shape.of(HEALTHY, HEALTHY, HEALTHY, HEALTHY, WIPED, LEARNER);
         var cluster =
                 WatchedCluster.of(shape)
@@ -57,7 +57,7 @@ class OrdersTest {
     }
 
     @Test
-    void doesNotStartWhatAPersonStopped() {
+    void doesNotRestartMemberStoppedByOperator() {
         for (var shape : List.of(Shape.of(HEALTHY, DEAD, HEALTHY), Shape.of(DEAD, DEAD, DEAD))) {
             var cluster = WatchedCluster.of(shape).stopped("c-1", "c-2", "c-3");
 
@@ -65,9 +65,9 @@ class OrdersTest {
         }
     }
 
-    /// As when somebody has exchanged two names in the file.
+    /// Two host names were swapped in the spec.
     @Test
-    void leavesTheMemberAloneWhateverItsHostIsCalledByNow() {
+    void suspensionFollowsMemberWhenHostIsRenamed() {
         for (var condition : List.of(DEAD, UNKNOWN)) {
             var cluster =
                     WatchedCluster.of(HEALTHY, condition, HEALTHY)
@@ -100,7 +100,7 @@ class OrdersTest {
     }
 
     @Test
-    void saysThatWhatAPersonStoppedHasBeenLostSince() {
+    void suggestsReplacementWhenStoppedMemberHasLostItsData() {
         for (var condition : List.of(WIPED, UNKNOWN)) {
             var refusal = WatchedCluster.of(HEALTHY, condition, HEALTHY).stopped("c-2").refusal();
 
@@ -110,7 +110,7 @@ class OrdersTest {
     }
 
     @Test
-    void aQuorumThatAPersonStoppedIsBackWithAStart() {
+    void suggestsStartWhenStoppedMembersCostQuorum() {
         var refusal = WatchedCluster.of(HEALTHY, DEAD, WIPED).stopped("c-2").refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.STOPPED);

@@ -21,29 +21,29 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 
-/// A member whose data was set back to an older copy never votes again.
+/// Tests that a member whose data was rolled back never votes again.
 class RollbackDetectorTest {
     private static final MemberId SECOND = new MemberId(2);
 
-    /// The log on a member's disk ends here.
+    /// Returns diagnostics for a log that ends at the given index.
     static Signs logEnd(long index) {
         return new Signs(OptionalLong.of(index), "", List.of());
     }
 
     @Test
-    void neverStartsAMemberThatWasRolledBackAndReplacesItAfterItsGrace() {
+    void replacesRolledBackMemberInsteadOfStartingIt() {
         var cluster = WatchedCluster.of(HEALTHY, DEAD, HEALTHY).showing(2, logEnd(40));
         var rolledBack = cluster.onceAt(Map.of(SECOND, 41L));
 
         assertThat(rolledBack.ailing(2, Kind.DATA_LOST, Duration.ofSeconds(9)).idle().reason())
-                .contains("rolled back", "entry 40", "seen at 41");
+                .contains("rolled back", "ends at index 40", "had applied index 41");
         assertThat(rolledBack.ailing(2, Kind.DATA_LOST, Duration.ofSeconds(10)).step())
                 .isEqualTo(new RemoveMember(SECOND, "c-2"));
         assertThat(cluster.onceAt(Map.of(SECOND, 40L)).step()).isInstanceOf(StartMember.class);
     }
 
     @Test
-    void startsNoRolledBackMemberToGetAQuorum() {
+    void doesNotStartRolledBackMemberToRegainQuorum() {
         var cluster =
                 WatchedCluster.of(DEAD, DEAD, DEAD)
                         .showing(1, logEnd(40))
@@ -56,7 +56,7 @@ class RollbackDetectorTest {
     }
 
     @Test
-    void stopsARolledBackMemberThatRunsIfTheQuorumCanSpareIt() {
+    void stopsRunningRolledBackMemberIfQuorumAllows() {
         var cluster =
                 WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY)
                         .ailing(2, Kind.ROLLED_BACK, Duration.ZERO);
@@ -65,18 +65,18 @@ class RollbackDetectorTest {
     }
 
     @Test
-    void freezesWhereARolledBackMemberHoldsTheQuorum() {
+    void takesNoActionWhenQuorumDependsOnRolledBackMember() {
         var refusal =
                 WatchedCluster.of(HEALTHY, HEALTHY, WIPED)
                         .ailing(2, Kind.ROLLED_BACK, Duration.ZERO)
                         .refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.ROLLED_BACK);
-        assertThat(refusal.hazard()).contains("c-2", "must not run", "healthy 1");
+        assertThat(refusal.hazard()).contains("c-2", "must not run", "1/3 healthy");
     }
 
     @Test
-    void replacesARolledBackMemberOnceItIsStopped() {
+    void replacesRolledBackMemberOnceStopped() {
         var cluster =
                 WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
                         .ailing(2, Kind.ROLLED_BACK, Duration.ofSeconds(10));

@@ -36,7 +36,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// A cluster in some state, for tests: member `i` is `c-i` with id `i`, on host `h<i>`.
+/// A test cluster with each member in a given condition. Member `i` is named `c-i`, has ID `i` and
+/// runs on host `h<i>`.
 public record Shape(List<Condition> members, int spares, EtcdVersion version) {
     public static final Instant NOW = Instant.parse("2026-01-01T12:00:00Z");
     public static final long CLUSTER = 0xc1;
@@ -51,7 +52,7 @@ public record Shape(List<Condition> members, int spares, EtcdVersion version) {
         LAGGING,
         UNKNOWN,
 
-        /// A voter that runs, trails the others and reads nothing through their quorum.
+        /// A running voter that lags and serves no linearizable reads.
         BEHIND;
 
         boolean learner() {
@@ -197,7 +198,8 @@ public record Shape(List<Condition> members, int spares, EtcdVersion version) {
                 answer);
     }
 
-    /// A history with this operation open since [#NOW], and every learner of the shape explained.
+    /// Returns a history in which this operation was opened at [#NOW] and every learner is
+    /// expected.
     public ClusterHistory asking(Intent intent) {
         var joins = new ArrayList<Join>();
         for (int i = 1; i <= members.size(); i++) {
@@ -219,7 +221,7 @@ public record Shape(List<Condition> members, int spares, EtcdVersion version) {
                 longAiling());
     }
 
-    /// Everybody who is not healthy has not been for longer than any grace.
+    /// Returns a state in which every unhealthy member has exceeded all grace periods.
     private RemediationState longAiling() {
         var ailments = new HashMap<MemberId, MemberCondition>();
         MemberCondition.after(Map.of(), view(), Map.of(), Duration.ZERO)

@@ -32,10 +32,9 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/// A cluster that somebody watches over, for tests of what is done unasked: how it looks, and what
-/// is remembered of it. Each change makes another.
+/// An immutable fixture for tests of automatic repair: a cluster's view and its remediation state.
 ///
-/// @param appliedIndexes the highest ever seen of each member
+/// @param appliedIndexes the highest applied index observed for each member
 public record WatchedCluster(
         Shape shape,
         ClusterSpec spec,
@@ -48,7 +47,7 @@ public record WatchedCluster(
         return of(Shape.of(members));
     }
 
-    /// Three members are wanted, and the journal knows all voters.
+    /// Returns a cluster with three desired members whose voters are all in the journal.
     public static WatchedCluster of(Shape shape) {
         var vigil = shape.asking(new Intent.Repair()).vigil();
         return new WatchedCluster(
@@ -83,14 +82,14 @@ public record WatchedCluster(
         return new WatchedCluster(shape, spec, view, indexes, vigil);
     }
 
-    /// The host of a member looks otherwise.
+    /// Changes a member's host.
     public WatchedCluster host(int number, UnaryOperator<HostView> change) {
         var hosts = new ArrayList<>(view.hosts());
         hosts.set(number - 1, change.apply(hosts.get(number - 1)));
         return seen(new ClusterView(view.at(), view.membership(), hosts));
     }
 
-    /// Nothing runs there, and it is known why.
+    /// Marks a member as exited with a known cause.
     public WatchedCluster troubled(int number, Trouble trouble) {
         return host(
                 number,
@@ -105,7 +104,7 @@ public record WatchedCluster(
                                 new NoResponse("nothing runs")));
     }
 
-    /// Its process runs and answers nothing, as after SIGSTOP.
+    /// Freezes a member's process, as SIGSTOP does.
     public WatchedCluster frozen(int number) {
         return host(
                 number,
@@ -120,7 +119,7 @@ public record WatchedCluster(
                                 new NoResponse("deadline exceeded")));
     }
 
-    /// Its host's disk does not answer, and neither does the member.
+    /// Makes a member and its host's disk unresponsive.
     public WatchedCluster hanging(int number) {
         return host(
                 number,
@@ -135,7 +134,7 @@ public record WatchedCluster(
                                 new NoResponse("deadline exceeded")));
     }
 
-    /// Its member is as it was; what lies on its host cannot be read.
+    /// Makes a host unreadable without affecting its member.
     public WatchedCluster unreadable(int number, String why) {
         return host(
                 number,
@@ -150,14 +149,14 @@ public record WatchedCluster(
                                 at.answer()));
     }
 
-    /// Somebody has moved its member to a host that the specification does not name.
+    /// Moves a member to a host that is not in the spec.
     ///
-    /// @param confirmed whether the quorum tells so
+    /// @param confirmed whether the member list is confirmed
     public WatchedCluster moved(int number, boolean confirmed) {
         return listed(number, List.of("https://10.0.9.9:2379"), confirmed);
     }
 
-    /// Somebody has written the peer URL of its member otherwise.
+    /// Changes only a member's peer URL.
     public WatchedCluster readdressed(int number) {
         return listed(number, List.of(Shape.host(number).clientUrl()), true);
     }
@@ -180,7 +179,7 @@ public record WatchedCluster(
         return seen(new ClusterView(view.at(), Optional.of(other), view.hosts()));
     }
 
-    /// Another cluster's member answers there.
+    /// Makes a foreign cluster's member respond on the host's endpoint.
     public WatchedCluster usurped(int number) {
         return host(number, at -> at.answering(new ForeignCluster(0xbad, Shape.CLUSTER)));
     }
@@ -200,7 +199,7 @@ public record WatchedCluster(
                                 signs));
     }
 
-    /// Its disk can be read and takes no writes, as ext4 leaves it after an error.
+    /// Makes a host's disk read-only, as ext4 does after an error.
     public WatchedCluster readOnly(int number) {
         return showing(
                 number, new Signs(OptionalLong.empty(), "", List.of(), OptionalLong.empty(), true));
@@ -221,7 +220,7 @@ public record WatchedCluster(
                         vigil.applied()));
     }
 
-    /// The daemon has started the member of a host at these times.
+    /// Sets the times at which the daemon restarted a host's member.
     public WatchedCluster restarted(String host, Instant... at) {
         return remembered(
                 new RemediationState(
@@ -235,7 +234,7 @@ public record WatchedCluster(
                         vigil.applied()));
     }
 
-    /// The daemon has taken out voters for good at these times.
+    /// Sets the times at which the daemon removed voters.
     public WatchedCluster replaced(Instant... at) {
         return remembered(
                 new RemediationState(
@@ -249,7 +248,7 @@ public record WatchedCluster(
                         vigil.applied()));
     }
 
-    /// The daemon has asked at these times for learners that never came to a vote.
+    /// Sets the times at which the daemon added learners that were never promoted.
     public WatchedCluster joined(Instant... at) {
         return remembered(
                 new RemediationState(
@@ -263,7 +262,7 @@ public record WatchedCluster(
                         vigil.applied()));
     }
 
-    /// A person has stopped these members.
+    /// Marks members as stopped by an operator.
     public WatchedCluster stopped(String... members) {
         return remembered(
                 new RemediationState(
@@ -277,7 +276,7 @@ public record WatchedCluster(
                         vigil.applied()));
     }
 
-    /// A command has last asked for so many voters.
+    /// Sets the last applied number of voters.
     public WatchedCluster applied(int members) {
         return remembered(
                 new RemediationState(
@@ -295,7 +294,7 @@ public record WatchedCluster(
         return ordered(new Suspensions(Optional.of(new Pause(reason, person, NOW)), Map.of()));
     }
 
-    /// A person works on this member.
+    /// Puts a member into maintenance.
     WatchedCluster maintained(int member, Instant until) {
         var order = new Maintenance("c-" + member, "ann", NOW.minusSeconds(9), until);
         return ordered(new Suspensions(Optional.empty(), Map.of("h" + member, order)));
@@ -318,12 +317,12 @@ public record WatchedCluster(
         return heal(NOW);
     }
 
-    /// What comes of a command.
+    /// Returns the decision for an operator's command.
     public Decision asked(Intent intent) {
         return new Planner().decide(spec, view, shape.asking(intent), NOW);
     }
 
-    /// @param since when it was last whole
+    /// @param since the last time at which the cluster was healthy
     public Decision heal(Instant since) {
         return new Planner().decide(spec, view, healing(since), NOW);
     }
@@ -332,7 +331,7 @@ public record WatchedCluster(
         return PlanPreview.of(spec, view, healing(NOW), NOW);
     }
 
-    /// All that is refused or waited for.
+    /// Returns all outstanding refusals and waits.
     public List<Decision> standing() {
         return new Planner().advise(spec, view, healing(NOW), NOW).standing().orElse(List.of());
     }
@@ -349,12 +348,12 @@ public record WatchedCluster(
                 vigil);
     }
 
-    /// What is done next.
+    /// Returns the next step.
     public PlanStep step() {
         return Decided.first(heal());
     }
 
-    /// Why nothing is done; what to type is said with it.
+    /// Returns the refusal and asserts that its remedy contains a command.
     public Refuse refusal() {
         var decision = heal();
         assertThat(decision).isInstanceOf(Refuse.class);
@@ -362,7 +361,7 @@ public record WatchedCluster(
         return (Refuse) decision;
     }
 
-    /// What is waited for, with nothing under way.
+    /// Returns the wait and asserts that it is idle.
     public Wait idle() {
         var decision = heal();
         assertThat(decision)

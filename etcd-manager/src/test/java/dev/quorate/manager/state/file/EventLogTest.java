@@ -2,6 +2,8 @@ package dev.quorate.manager.state.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.state.ClusterEvent;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -11,33 +13,33 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 
-/// What was decided is told as it was written, once.
+/// Tests writing, merging and rotating events.
 class EventLogTest {
     private static final Instant AT = Instant.parse("2026-01-01T12:00:00Z");
 
     @TempDir private Path directory;
 
     private EventLog chronicle() {
-        return new EventLog(directory.resolve("decisions.jsonl"));
+        return new EventLog(directory.resolve("events.jsonl"));
     }
 
     @Test
-    void whatEndedIsOneEntryWithItsEnd() throws IOException {
-        var refused = EventLog.Entry.refusal(AT, "PAUSED", "paused", "quorate x", "daemon");
+    void mergesEventWithItsEnd() throws IOException {
+        var refused = ClusterEvent.refusal(AT, "PAUSED", "paused", "quorate x", "daemon");
         chronicle().append(refused);
-        chronicle().append(EventLog.Entry.of(AT.plusSeconds(1), "resume", "resume", "ann"));
+        chronicle().append(ClusterEvent.of(AT.plusSeconds(1), "resume", "resume", "ann"));
         chronicle().append(refused.ended(AT.plusSeconds(2)));
 
         assertThat(chronicle().entries())
                 .containsExactly(
                         refused.ended(AT.plusSeconds(2)),
-                        EventLog.Entry.of(AT.plusSeconds(1), "resume", "resume", "ann"));
+                        ClusterEvent.of(AT.plusSeconds(1), "resume", "resume", "ann"));
     }
 
     @Test
-    void ofThoseThatBeganTogetherOneEndsAlone() throws IOException {
-        var one = EventLog.Entry.refusal(AT, "DRIFT", "c-1 drifts", "quorate x", "daemon");
-        var other = EventLog.Entry.refusal(AT, "DRIFT", "c-2 drifts", "quorate x", "daemon");
+    void endsOnlyMatchingEventAmongSimultaneousOnes() throws IOException {
+        var one = ClusterEvent.refusal(AT, "DRIFT", "c-1 drifts", "quorate x", "daemon");
+        var other = ClusterEvent.refusal(AT, "DRIFT", "c-2 drifts", "quorate x", "daemon");
         chronicle().append(one);
         chronicle().append(other);
         chronicle().append(one.ended(AT.plusSeconds(2)));
@@ -46,38 +48,38 @@ class EventLogTest {
     }
 
     @Test
-    void aTornLastLineIsIgnored() throws IOException {
-        var entry = EventLog.Entry.of(AT, "wait", "waiting", "daemon");
+    void ignoresTornLastLine() throws IOException {
+        var entry = ClusterEvent.of(AT, "wait", "waiting", "daemon");
         chronicle().append(entry);
         Files.writeString(
-                directory.resolve("decisions.jsonl"), "{\"format\":1,", StandardOpenOption.APPEND);
+                directory.resolve("events.jsonl"), "{\"format\":1,", StandardOpenOption.APPEND);
 
         assertThat(chronicle().entries()).containsExactly(entry);
     }
 
     @Test
-    void aTornLineCostsNoLaterOne() throws IOException {
-        var entry = EventLog.Entry.of(AT, "wait", "waiting", "daemon");
-        Files.writeString(directory.resolve("decisions.jsonl"), "{\"format\":1,");
+    void tornLineDoesNotCorruptNextEntry() throws IOException {
+        var entry = ClusterEvent.of(AT, "wait", "waiting", "daemon");
+        Files.writeString(directory.resolve("events.jsonl"), "{\"format\":1,");
         chronicle().append(entry);
 
         assertThat(chronicle().entries()).containsExactly(entry);
     }
 
     @Test
-    void aLineThatIsTornWithinACharacterCostsNoOther() throws IOException {
-        var entry = EventLog.Entry.of(AT, "pause", "une panne à midi", "ann");
-        Files.write(directory.resolve("decisions.jsonl"), new byte[] {'{', '"', (byte) 0xc3});
+    void lineTornWithinCharacterDoesNotCorruptOthers() throws IOException {
+        var entry = ClusterEvent.of(AT, "pause", "une panne à midi", "ann");
+        Files.write(directory.resolve("events.jsonl"), new byte[] {'{', '"', (byte) 0xc3});
         chronicle().append(entry);
 
         assertThat(chronicle().entries()).containsExactly(entry);
     }
 
     @Test
-    void staysWithinItsSizeAndKeepsTheNewest() throws IOException {
+    void rotatesAndKeepsNewestEntries() throws IOException {
         var text = "x".repeat(100_000);
         for (var i = 0; i < 40; i++) {
-            chronicle().append(EventLog.Entry.of(AT.plusSeconds(i), "wait", text, "daemon"));
+            chronicle().append(ClusterEvent.of(AT.plusSeconds(i), "wait", text, "daemon"));
         }
 
         assertThat(chronicle().entries().getLast().at()).isEqualTo(AT.plusSeconds(39));

@@ -15,13 +15,13 @@ class FileStampTest {
     @TempDir private Path directory;
 
     @Test
-    void tellsAFileThatWasReplacedWithinAMomentByOneOfTheSameSize() throws IOException {
+    void detectsReplacementWithSameSizeAndTime() throws IOException {
         var file = directory.resolve("record.json");
         DurableFiles.replace(file, new byte[] {1});
         var before = FileStamp.of(file);
         var time = Files.getLastModifiedTime(file);
 
-        // The first one stays on its inode, so that the second gets another.
+        // Keep the first inode in use, so that the second file gets a different one.
         Files.createLink(directory.resolve("kept"), file);
         DurableFiles.replace(file, new byte[] {2});
         Files.setLastModifiedTime(file, time);
@@ -30,7 +30,7 @@ class FileStampTest {
     }
 
     @Test
-    void isTheSameWhileNothingChanges() throws IOException {
+    void isStableWhileFileIsUnchanged() throws IOException {
         var file = directory.resolve("record.json");
         DurableFiles.replace(file, new byte[3]);
 
@@ -38,7 +38,7 @@ class FileStampTest {
     }
 
     @Test
-    void aMissingFileHasOneToo() throws IOException {
+    void stampsMissingFile() throws IOException {
         var file = directory.resolve("record.json");
         var missing = FileStamp.of(file);
         DurableFiles.replace(file, new byte[0]);

@@ -21,7 +21,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// A journal that is looked at all the time, for years.
+/// Tests the journal's file storage and its cache.
 class JournalFilesTest {
     private static final Instant AT = Instant.parse("2026-01-01T12:00:00Z");
 
@@ -39,7 +39,7 @@ class JournalFilesTest {
     }
 
     @Test
-    void readsAnOperationThatIsOverOnce() throws IOException {
+    void readsClosedOperationOnce() throws IOException {
         begin("1-heal").close("done", AT);
         var before = journal.operations();
         var stamp = journal.stamp();
@@ -50,9 +50,9 @@ class JournalFilesTest {
         assertThat(journal.stamp()).isEqualTo(stamp);
     }
 
-    /// Else what was asked for before the clock was set back would count as asked for last.
+    /// Otherwise a request from before the clock was set back would count as the latest.
     @Test
-    void keepsOperationsInTheOrderInWhichTheyBegan() throws IOException {
+    void keepsOperationsInStartOrder() throws IOException {
         var begun = new ArrayList<String>();
         for (var at : List.of(AT, AT, AT.minus(Duration.ofDays(100)), AT.plusSeconds(1))) {
             var id = journal.nextId(new Intent.Repair(), at);
@@ -64,7 +64,7 @@ class JournalFilesTest {
     }
 
     @Test
-    void readsWhatWasWrittenBeforeAnIntentCouldNameAHost() throws IOException {
+    void omitsAbsentHostFromStoredIntent() throws IOException {
         journal.begin("1-converge", new Intent.Reconcile(), "ann", "cluster apply", 1, AT);
         assertThat(directory.resolve("1-converge.jsonl")).content().doesNotContain("onto");
 
@@ -73,10 +73,9 @@ class JournalFilesTest {
                 .containsExactly(new Intent.Reconcile());
     }
 
-    /// Else the daemon would go on with what is long over, and bring the cluster to a number of
-    /// members that nobody wants any more.
+    /// Otherwise the daemon would resume a finished operation and apply an outdated member count.
     @Test
-    void isNotOpenedAgainByWhoWasOvertakenWhileItWrote() throws IOException {
+    void lateWriterCannotReopenOperation() throws IOException {
         var suspended = begin("1-heal");
         journal.resume(journal.open().orElseThrow(), 2).close("done by another", AT);
 
@@ -89,12 +88,12 @@ class JournalFilesTest {
                 .containsExactly("done by another");
     }
 
-    /// Else nobody would go on with it if the successor ended as well.
+    /// Otherwise the operation would never be resumed if the successor also exited.
     @Test
-    void isNotClosedByWhoWasOvertakenWhileItWrote() throws IOException {
+    void lateWriterCannotCloseOperation() throws IOException {
         var suspended = begin("1-heal");
         var successor = journal.resume(journal.open().orElseThrow(), 2);
-        successor.intent(new PlanStep.StopMember("h1", "c-1"), "it is to go", AT);
+        successor.intent(new PlanStep.StopMember("h1", "c-1"), "requested", AT);
 
         suspended.close("decided long ago", AT);
 
@@ -106,7 +105,7 @@ class JournalFilesTest {
     }
 
     @Test
-    void isClosedAlsoWhereEpochsHaveBegunAnew() throws IOException {
+    void closesOperationAfterEpochsRestart() throws IOException {
         journal.begin("1-heal", new Intent.Repair(), "daemon", "heal", 7, AT);
 
         journal.resume(journal.open().orElseThrow(), 1).close("done", AT);
@@ -114,9 +113,9 @@ class JournalFilesTest {
         assertThat(journal.open()).isEmpty();
     }
 
-    /// As a full disk leaves it, where the system tells of that in French.
+    /// Simulates a full disk with a French error message, which has multi-byte characters.
     @Test
-    void ignoresATornLineWhereverItEnds() throws IOException {
+    void ignoresLineTornAtAnyByte() throws IOException {
         var stop = new PlanStep.StopMember("h1", "c-1");
         begin("1-heal").failed(stop, "aucun espace disponible sur le périphérique", AT);
         var file = directory.resolve("1-heal.jsonl");
@@ -133,7 +132,7 @@ class JournalFilesTest {
     }
 
     @Test
-    void seesWhatAnotherProcessAddsToOneThatIsOpen() throws IOException {
+    void seesEntriesAppendedByAnotherProcess() throws IOException {
         var writer = begin("1-heal");
         begin("2-heal").close("done", AT);
         assertThat(journal.operations()).extracting(Operation::closed).containsExactly(false, true);

@@ -26,7 +26,7 @@ class StateDirectoryTest {
     @TempDir private Path directory;
 
     @Test
-    void readsAsEmptyAndCreatesNothingWhenItDoesNotExist() throws IOException {
+    void missingDirectoryReadsAsEmptyAndIsNotCreated() throws IOException {
         var root = directory.resolve("state/quorate");
 
         var home = StateDirectory.open(root);
@@ -38,12 +38,12 @@ class StateDirectoryTest {
     }
 
     @Test
-    void isMadeByTheFirstWriteAndKeepsItsIdentity() throws IOException {
+    void firstWriteCreatesDirectoryWithStableIdentity() throws IOException {
         var root = directory.resolve("state/quorate");
         var home = StateDirectory.open(root);
 
         try (var _ = home.lock()) {
-            assertThat(root.resolve("home.json")).exists();
+            assertThat(root.resolve("instance.json")).exists();
         }
 
         assertThat(home.managerUid())
@@ -52,23 +52,24 @@ class StateDirectoryTest {
     }
 
     @Test
-    void twoThatWereOpenedBeforeItWasMadeAreTheSameManager() throws IOException {
+    void instancesOpenedBeforeCreationShareIdentity() throws IOException {
         var one = StateDirectory.open(directory.resolve("home"));
         var other = StateDirectory.open(directory.resolve("home"));
 
         assertThat(one.managerUid()).isEqualTo(other.managerUid());
     }
 
-    /// Keeps nobody off the cluster, but writes to its history.
+    /// Writes to the journal without taking a lock.
     private static void bringKeysBack(FileClusterState cluster) throws IOException {
         cluster.journal().beginUnplanned("keys", "ann", "restore keys", 0, Instant.EPOCH);
     }
 
     @Test
-    void isReadButNotWrittenToWhenANewerProgramHas() throws IOException {
+    void directoryOfNewerVersionIsReadOnly() throws IOException {
         var cluster = StateDirectory.open(directory).newCluster("dev");
         cluster.locks().take(Role.OPERATION, "cluster create dev", "ann").close();
-        Files.writeString(directory.resolve("home.json"), "{\"format\": 2, \"managerUid\": \"x\"}");
+        Files.writeString(
+                directory.resolve("instance.json"), "{\"format\": 2, \"managerUid\": \"x\"}");
 
         var home = StateDirectory.open(directory);
 
@@ -83,12 +84,12 @@ class StateDirectoryTest {
                         () -> bringKeysBack(cluster))) {
             assertThatExceptionOfType(OperatorException.class)
                     .isThrownBy(write)
-                    .withMessageContaining("format 2, this one writes 1");
+                    .withMessageContaining("format 2, this version writes 1");
         }
     }
 
     @Test
-    void isNotEmptyForWhoMayNotEnterIt() throws IOException {
+    void inaccessibleDirectoryFailsInsteadOfReadingAsEmpty() throws IOException {
         var home = Files.createDirectory(directory.resolve("home"));
         Files.setPosixFilePermissions(home, Set.of());
         assumeTrue(!Files.isReadable(home), "this user may read everything");
@@ -100,13 +101,14 @@ class StateDirectoryTest {
 
     private UserPrincipal another() throws IOException {
         assumeTrue(
-                "root".equals(System.getProperty("user.name")), "only root may give a file away");
+                "root".equals(System.getProperty("user.name")),
+                "only root can change a file's owner");
         return directory.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("1");
     }
 
-    /// Whoever only looks needs room for it, too.
+    /// Read-only commands need scratch space too.
     @Test
-    void whatRootMakesInItIsItsOwners() throws IOException {
+    void directoriesCreatedByRootBelongToOwner() throws IOException {
         var home = StateDirectory.open(directory.resolve("home"));
         var cluster = home.newCluster("dev");
         var another = another();
@@ -118,13 +120,13 @@ class StateDirectoryTest {
     }
 
     @Test
-    void isReadButNotWrittenToByAnother() throws IOException {
+    void directoryOfAnotherUserIsReadOnly() throws IOException {
         var home = StateDirectory.open(directory.resolve("home"));
         var cluster = home.newCluster("dev");
         cluster.locks().take(Role.OPERATION, "cluster create dev", "ann").close();
         var another = another();
         assertThat(cluster.writable()).isTrue();
-        Files.setOwner(home.root().resolve("home.json"), another);
+        Files.setOwner(home.root().resolve("instance.json"), another);
 
         assertThat(cluster.writable()).isFalse();
         assertThat(cluster.locks().holder(Role.OPERATION)).isEmpty();
@@ -143,7 +145,7 @@ class StateDirectoryTest {
                         () -> bringKeysBack(cluster))) {
             assertThatExceptionOfType(OperatorException.class)
                     .isThrownBy(write)
-                    .withMessageContaining("could not read what root writes there")
+                    .withMessageContaining("as root: it belongs to")
                     .satisfies(refused ->
                             assertThat(refused.remedy())
                                     .startsWith("sudo -u ")
@@ -153,7 +155,7 @@ class StateDirectoryTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", ".", "..", "../retired/dev", "a/b", "/etc", "nul\0"})
-    void looksForNothingOutsideItsClusters(String name) throws IOException {
+    void doesNotResolveNamesOutsideClustersDirectory(String name) throws IOException {
         Files.writeString(directory.resolve("record.json"), "{}");
         Files.createDirectories(directory.resolve("retired/dev"));
         Files.writeString(directory.resolve("retired/dev/record.json"), "{}");

@@ -1,0 +1,50 @@
+package dev.quorate.manager.state;
+
+import java.time.Instant;
+import java.util.Optional;
+
+/// An entry in a cluster's event log.
+///
+/// @param kind `wait`, `refuse`, `pause`, `resume`, `maintenance` or `daemon`
+/// @param code the error code of a refusal, otherwise empty
+/// @param text the reason
+/// @param remedy the next commands for the operator, one per line; may be empty
+/// @param endedAt present on the entry that ends an earlier one with the same `at`
+public record ClusterEvent(
+        int format,
+        Instant at,
+        String kind,
+        String code,
+        String text,
+        String remedy,
+        String person,
+        Optional<Instant> endedAt) {
+    private static final int FORMAT = 1;
+
+    public static ClusterEvent of(Instant at, String kind, String text, String person) {
+        return new ClusterEvent(FORMAT, at, kind, "", text, "", person, Optional.empty());
+    }
+
+    public static ClusterEvent refusal(
+            Instant at, String code, String text, String remedy, String person) {
+        return new ClusterEvent(FORMAT, at, "refuse", code, text, remedy, person, Optional.empty());
+    }
+
+    public ClusterEvent ended(Instant when) {
+        return new ClusterEvent(format, at, kind, code, text, remedy, person, Optional.of(when));
+    }
+
+    /// Returns whether this is the open event that `end` closes.
+    public boolean isEndedBy(ClusterEvent end) {
+        return endedAt.isEmpty()
+                && at.equals(end.at)
+                && kind.equals(end.kind)
+                && code.equals(end.code)
+                && text.equals(end.text);
+    }
+
+    /// Returns whether this is a wait or refusal that has not ended.
+    public boolean ongoing() {
+        return endedAt.isEmpty() && (kind.equals("wait") || kind.equals("refuse"));
+    }
+}
