@@ -9,7 +9,7 @@
     <packaging>pom</packaging>
 
     <name>Quorate</name>
-    <description>Keeps etcd clusters alive and makes every moment of them recoverable.</description>
+    <description>Manages etcd clusters, backs them up, and restores them to any point in time.</description>
     <inceptionYear>2026</inceptionYear>
     <licenses>
         <license>
@@ -18,7 +18,7 @@
         </license>
     </licenses>
 
-    <!-- The order is the direction of dependencies: each module may use the ones above it. -->
+    <!-- In dependency order: each module may use the modules above it. -->
     <modules>
         <module>certs</module>
         <module>etcd-manager</module>
@@ -65,20 +65,20 @@
         <jagged.version>1.0.0</jagged.version>
         <zstd.version>1.5.7-28</zstd.version>
 
-        <!-- What tests need beyond a plain JVM: modules override or extend, and keep @{jacoco} out of the way. -->
+        <!-- Test settings, which modules may override or extend. -->
         <tests.forks>1</tests.forks>
-        <!-- Each file system has an order of its own, and may keep the longest class for the end, when it runs alone.
-             Where those that come late in the alphabet are long, it is reversealphabetical. -->
+        <!-- A fixed order keeps the slowest class from running last and alone. Modules whose slow classes come late
+             in the alphabet use reversealphabetical. -->
         <tests.order>alphabetical</tests.order>
         <tests.excluded>full</tests.excluded>
         <skipTests>false</skipTests>
-        <!-- Servers only: for a second pass over what a first pass has tested already. -->
+        <!-- Set to true to run only the integration tests, for example in a second pass. -->
         <skipUnitTests>${skipTests}</skipUnitTests>
         <skipITs>false</skipITs>
-        <!-- Several run side by side, where threads that collect garbage beside the tests cost a tenth of all. -->
+        <!-- Several test JVMs run in parallel, and concurrent GC threads would add about 10% to the run time. -->
         <test.jvm.arguments>-Xmx768m -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED</test.jvm.arguments>
-        <!-- Most unit tests are over before the optimizing compiler has paid for itself: it would cost them a third of
-             the processor's time. What goes on for minutes has it. -->
+        <!-- Most unit tests end before C2 pays off, and it would take a third of their CPU time. Long-running tests
+             turn it back on. -->
         <unit.jvm.arguments>-XX:TieredStopAtLevel=1</unit.jvm.arguments>
     </properties>
 
@@ -125,7 +125,7 @@
                 <version>${protobuf.version}</version>
             </dependency>
             <dependency>
-                <!-- gRPC asks for the android flavour, jetcd for this one. -->
+                <!-- gRPC depends on the Android flavor of Guava, and jetcd on the JRE flavor used here. -->
                 <groupId>com.google.guava</groupId>
                 <artifactId>guava</artifactId>
                 <version>${guava.version}</version>
@@ -234,7 +234,7 @@
     </dependencyManagement>
 
     <dependencies>
-        <!-- Absence is in the type: every package is @NullMarked. -->
+        <!-- Nullness annotations. Every package is @NullMarked. -->
         <dependency>
             <groupId>org.jspecify</groupId>
             <artifactId>jspecify</artifactId>
@@ -297,7 +297,7 @@
                         <runOrder>${tests.order}</runOrder>
                         <excludedGroups>${tests.excluded}</excludedGroups>
                         <skipTests>${skipUnitTests}</skipTests>
-                        <!-- The console shows results; what tests print lies in target/surefire-reports. -->
+                        <!-- The console shows only results. Test output goes to target/surefire-reports. -->
                         <redirectTestOutputToFile>true</redirectTestOutputToFile>
                     </configuration>
                 </plugin>
@@ -306,8 +306,8 @@
                     <artifactId>maven-failsafe-plugin</artifactId>
                     <version>3.5.6</version>
                     <configuration>
-                        <!-- Several take less time, for these tests wait much of it; with more than one, Maven itself has
-                             to run on the JDK that the tests are compiled for. -->
+                        <!-- These tests mostly wait, so several forks finish sooner. With more than one fork, Maven
+                             itself must run on the JDK that the tests are compiled for. -->
                         <forkCount>${tests.forks}</forkCount>
                         <argLine>${test.jvm.arguments}</argLine>
                         <trimStackTrace>false</trimStackTrace>
@@ -404,8 +404,8 @@
 
     <profiles>
         <profile>
-            <!-- The bug patterns reach into javac. Maven's own JVM lets them (.mvn/jvm.config); where it is no
-                 JDK 25, another process compiles each module, which takes half as long again. -->
+            <!-- Error Prone needs access to javac's internals, which .mvn/jvm.config grants to Maven's JVM. If that
+                 JVM is not JDK 25, each module is compiled in a forked process, which takes 50% longer. -->
             <id>checks-apart</id>
             <activation>
                 <jdk>!25</jdk>
@@ -440,7 +440,7 @@
             </build>
         </profile>
         <profile>
-            <!-- Warnings, bug patterns and nullness as errors. Left out with -Dquick. -->
+            <!-- Treats compiler warnings, Error Prone findings and nullness violations as errors. -Dquick skips it. -->
             <id>checks</id>
             <activation>
                 <property>
@@ -486,8 +486,8 @@
                                     </configuration>
                                 </execution>
                                 <execution>
-                                    <!-- Error Prone's warnings take more time than compiling does. In tests its errors
-                                         and nullness have to do. -->
+                                    <!-- Error Prone's warning checks take longer than compilation, so tests get
+                                         only its error checks and NullAway. -->
                                     <id>default-testCompile</id>
                                     <configuration>
                                         <compilerArgs combine.children="append">

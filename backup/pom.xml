@@ -10,7 +10,7 @@
 
     <artifactId>quorate-backup</artifactId>
     <name>Quorate: remember</name>
-    <description>capture, archive, verify, retain.</description>
+    <description>Snapshots, continuous archiving, verification and retention.</description>
 
     <dependencies>
         <dependency>
@@ -18,12 +18,12 @@
             <artifactId>quorate-etcd-manager</artifactId>
             <version>${project.version}</version>
         </dependency>
-        <!-- Compression of what is stored, at wire speed. -->
+        <!-- Compresses backups at network speed. -->
         <dependency>
             <groupId>com.github.luben</groupId>
             <artifactId>zstd-jni</artifactId>
         </dependency>
-        <!-- Encryption in the age format, which the age command line tool reads and writes too. -->
+        <!-- Encrypts backups in a format that the age command-line tool can read. -->
         <dependency>
             <groupId>com.exceptionfactory.jagged</groupId>
             <artifactId>jagged-framework</artifactId>
@@ -36,7 +36,7 @@
             <groupId>org.slf4j</groupId>
             <artifactId>slf4j-api</artifactId>
         </dependency>
-        <!-- S3, without the asynchronous client whose Netty does not fit ours. -->
+        <!-- S3 client. The asynchronous HTTP client is excluded because its Netty version conflicts with ours. -->
         <dependency>
             <groupId>software.amazon.awssdk</groupId>
             <artifactId>s3</artifactId>
@@ -56,7 +56,7 @@
     <build>
         <plugins>
             <plugin>
-                <!-- The contract of a store is run against S3 by the end-to-end module. -->
+                <!-- Publishes the store contract tests, which the end-to-end module runs against S3. -->
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-jar-plugin</artifactId>
                 <executions>

@@ -10,7 +10,7 @@
 
     <artifactId>quorate-certs</artifactId>
     <name>Quorate: certificates</name>
-    <description>CAs, leaf certificates and what a listener really serves.</description>
+    <description>CAs, leaf certificates and TLS handshake probes.</description>
 
     <dependencies>
         <!-- Writes X.509 certificates; the JDK can only read them. -->

@@ -10,7 +10,7 @@
 
     <artifactId>quorate-cli</artifactId>
     <name>Quorate: command line</name>
-    <description>Commands, output and packaging.</description>
+    <description>The application layer, the command line, the daemon and packaging.</description>
 
     <dependencies>
         <dependency>
@@ -27,17 +27,17 @@
             <groupId>org.slf4j</groupId>
             <artifactId>slf4j-simple</artifactId>
         </dependency>
-        <!-- The daemon's log: lines for persons or for machines. Commands log by slf4j-simple, which starts faster. -->
+        <!-- Logging for the daemon, as text or JSON. Other commands use slf4j-simple, which starts faster. -->
         <dependency>
             <groupId>ch.qos.logback</groupId>
             <artifactId>logback-classic</artifactId>
         </dependency>
-        <!-- What a scrape of the daemon's metrics gets. -->
+        <!-- Formats the daemon's metrics for Prometheus. -->
         <dependency>
             <groupId>io.prometheus</groupId>
             <artifactId>prometheus-metrics-exposition-textformats</artifactId>
         </dependency>
-        <!-- The daemon's alarm clock and the threads that it wakes. -->
+        <!-- Runs the daemon's scheduled jobs. -->
         <dependency>
             <groupId>org.quartz-scheduler</groupId>
             <artifactId>quartz</artifactId>
@@ -46,9 +46,9 @@
 
     <properties>
         <maven.build.timestamp.format>yyyy-MM-dd'T'HH:mm:ssZ</maven.build.timestamp.format>
-        <!-- All that bin/quorate needs to start. -->
+        <!-- Contains everything that bin/quorate needs at run time. -->
         <lib.directory>${project.build.directory}/lib</lib.directory>
-        <!-- For a second pass over the same sources: with a new jar, its start-up cache would have to be new, too. -->
+        <!-- Set to true in a second pass over the same sources: a new jar would invalidate the startup cache. -->
         <skipLib>false</skipLib>
     </properties>
 
@@ -74,7 +74,8 @@
                 <artifactId>maven-shade-plugin</artifactId>
                 <executions>
                     <execution>
-                        <!-- Each start looks for services and optional classes in every jar: a hundred of them cost it 0.1 s. -->
+                        <!-- Builds a single jar. Searching 100 jars for services and optional classes adds 0.1 s to
+                             every start. -->
                         <id>one-jar</id>
                         <phase>package</phase>
                         <goals>
@@ -88,7 +89,8 @@
                                 <filter>
                                     <artifact>*:*</artifact>
                                     <excludes>
-                                        <!-- Signatures of single jars: Maven has checked what it downloaded. -->
+                                        <!-- Signatures of the original jars. Maven has already verified its
+                                             downloads. -->
                                         <exclude>META-INF/*.SF</exclude>
                                         <exclude>META-INF/*.DSA</exclude>
                                         <exclude>META-INF/*.RSA</exclude>
@@ -121,7 +123,7 @@
                 <artifactId>maven-antrun-plugin</artifactId>
                 <executions>
                     <execution>
-                        <!-- bin/quorate builds again when a source is newer than this file: the moment this build began. -->
+                        <!-- Records when this build started. bin/quorate rebuilds if a source file is newer. -->
                         <id>stamp</id>
                         <phase>package</phase>
                         <goals>
@@ -141,7 +143,7 @@
 
     <profiles>
         <profile>
-            <!-- A package to unpack anywhere: target/quorate-VERSION.tar.gz with bin, lib and docs. -->
+            <!-- Builds a relocatable package, target/quorate-VERSION.tar.gz, with bin, lib and docs. -->
             <id>dist</id>
             <build>
                 <plugins>

@@ -10,7 +10,7 @@
 
     <artifactId>quorate-etcd-manager</artifactId>
     <name>Quorate: keep</name>
-    <description>spec, observe, plan, apply.</description>
+    <description>Cluster lifecycle: specs, observation, planning and reconciliation.</description>
 
     <dependencies>
         <dependency>
@@ -31,7 +31,7 @@
             <groupId>io.grpc</groupId>
             <artifactId>grpc-protobuf</artifactId>
             <exclusions>
-                <!-- Types of Google's own services: 2 MB that nothing here names. -->
+                <!-- Unused types for Google services (2 MB). -->
                 <exclusion>
                     <groupId>com.google.api.grpc</groupId>
                     <artifactId>proto-google-common-protos</artifactId>
@@ -42,7 +42,7 @@
             <groupId>com.google.protobuf</groupId>
             <artifactId>protobuf-java</artifactId>
         </dependency>
-        <!-- Keys and, later, leases and locks; what is excluded they never touch. -->
+        <!-- Key-value, lease and lock client. Those APIs do not use the excluded artifacts. -->
         <dependency>
             <groupId>io.etcd</groupId>
             <artifactId>jetcd-core</artifactId>
@@ -73,12 +73,12 @@
                 </exclusion>
             </exclusions>
         </dependency>
-        <!-- The specification in YAML: its events tell line and column of every key and value. -->
+        <!-- Parses specs. Its events carry the line and column of every key and value. -->
         <dependency>
             <groupId>org.snakeyaml</groupId>
             <artifactId>snakeyaml-engine</artifactId>
         </dependency>
-        <!-- Records as JSON files. -->
+        <!-- Reads and writes JSON records. -->
         <dependency>
             <groupId>tools.jackson.core</groupId>
             <artifactId>jackson-databind</artifactId>
@@ -87,7 +87,7 @@
             <groupId>org.slf4j</groupId>
             <artifactId>slf4j-api</artifactId>
         </dependency>
-        <!-- Proves that the published schema and the reader agree; at run time it would cost half a second. -->
+        <!-- Checks that the published schema and the spec parser agree. Test scope only: it takes 0.5 s to load. -->
         <dependency>
             <groupId>com.networknt</groupId>
             <artifactId>json-schema-validator</artifactId>
@@ -131,7 +131,7 @@
                 </executions>
             </plugin>
             <plugin>
-                <!-- Generated code is not ours to correct: compiled before ours, without checks. -->
+                <!-- Compiles generated code first and without static checks. -->
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-compiler-plugin</artifactId>
                 <executions>
@@ -155,7 +155,7 @@
                 </executions>
             </plugin>
             <plugin>
-                <!-- What plays on all processors at once has them to itself, after all others. -->
+                <!-- Tests that use all processors run alone, after the others. -->
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-surefire-plugin</artifactId>
                 <executions>
@@ -173,15 +173,15 @@
                         <configuration>
                             <groups>alone</groups>
                             <forkCount>1</forkCount>
-                            <!-- It goes on for minutes, which pays the optimizing compiler, and with small headers of its
-                                 many objects the simulation plays a quarter more. -->
+                            <!-- The simulation runs for minutes, so C2 pays off. Compact object headers raise its
+                                 throughput by 25%. -->
                             <argLine>${test.jvm.arguments} -XX:TieredStopAtLevel=4 -XX:+UseCompactObjectHeaders</argLine>
                         </configuration>
                     </execution>
                 </executions>
             </plugin>
             <plugin>
-                <!-- The model of etcd, for the end-to-end tests to hold it against the real one. -->
+                <!-- Publishes the etcd model, which the end-to-end tests compare with real etcd. -->
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-jar-plugin</artifactId>
                 <executions>

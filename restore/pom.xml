@@ -10,7 +10,7 @@
 
     <artifactId>quorate-restore</artifactId>
     <name>Quorate: return</name>
-    <description>choose, rebuild, place, prove.</description>
+    <description>Point-in-time restore, key restore and restore drills.</description>
 
     <properties>
         <tests.order>reversealphabetical</tests.order>
@@ -29,7 +29,7 @@
     </dependencies>
 
     <profiles>
-        <!-- The launcher builds without tests, and then there are no archives of them. -->
+        <!-- The launcher builds without tests, and the test jars do not exist in such a build. -->
         <profile>
             <id>tests</id>
             <activation>
@@ -38,7 +38,7 @@
                 </property>
             </activation>
             <dependencies>
-                <!-- What the simulation of stores and restores is made of. -->
+                <!-- Test fixtures for the store and restore simulation. -->
                 <dependency>
                     <groupId>dev.quorate</groupId>
                     <artifactId>quorate-etcd-manager</artifactId>

@@ -1,11 +1,11 @@
-# Sourced by bin/quorate and by the tests' runner: finds the Java that quorate needs.
+# Finds the JDK that Quorate requires. Sourced by bin/quorate and by the test runner.
 
 java_wanted=25
-# What it must be able to do: to build needs the compiler, which a JRE lacks.
+# The program that the JDK must contain. Building needs the compiler, which a JRE lacks.
 java_tool=javac
 
-# True when $1 is a Java of the wanted version; leaves the name of its build in java_build. Reads
-# the file that each JDK carries, since starting a JVM to ask it would take longer than a command.
+# Succeeds if $1 is a Java installation of the required version, and sets java_build to its build name. Reads
+# the JDK's release file, because starting a JVM to ask would take longer than most commands.
 is_wanted_java() {
     if [ ! -x "$1/bin/$java_tool" ] || [ ! -r "$1/release" ]; then
         return 1
@@ -39,7 +39,7 @@ toolchain_homes() {
     fi
 }
 
-# Sets java_home and java_build, or explains on stderr what is missing and returns 1.
+# Sets java_home and java_build. If no JDK is found, prints the reason on stderr and returns 1.
 find_java() {
     if [ -n "${QUORATE_JDK:-}" ]; then
         if is_wanted_java "$QUORATE_JDK"; then
@@ -47,8 +47,8 @@ find_java() {
             return 0
         fi
         printf '%s\n' \
-            "quorate: QUORATE_JDK=$QUORATE_JDK is not a JDK $java_wanted: no bin/$java_tool there, or its release file says otherwise" \
-            "quorate: correct it, or unset it to have a JDK looked for" >&2
+            "quorate: QUORATE_JDK=$QUORATE_JDK is not a JDK $java_wanted: bin/$java_tool is missing, or the release file names another version" \
+            "quorate: correct QUORATE_JDK, or unset it to search for a JDK automatically" >&2
         return 1
     fi
     for java_home in "${JAVA_HOME:-}" /usr/lib/jvm/* "${SDKMAN_DIR:-${HOME:-}/.sdkman}"/candidates/java/* \
@@ -69,8 +69,8 @@ find_java() {
 $java_homes
 LIST
     printf '%s\n' \
-        "quorate: no JDK $java_wanted found: looked at QUORATE_JDK, JAVA_HOME, /usr/lib/jvm, ~/.sdkman, ~/.jdks, /opt, PATH and ~/.m2/toolchains.xml" \
-        "quorate: get one from https://adoptium.net/temurin/releases/?version=$java_wanted (or: apt-get install openjdk-$java_wanted-jdk-headless, where the distribution has it)" \
+        "quorate: no JDK $java_wanted found in QUORATE_JDK, JAVA_HOME, /usr/lib/jvm, ~/.sdkman, ~/.jdks, /opt, PATH and ~/.m2/toolchains.xml" \
+        "quorate: download it from https://adoptium.net/temurin/releases/?version=$java_wanted (or: apt-get install openjdk-$java_wanted-jdk-headless, if your distribution provides it)" \
         "quorate: then unpack it under /usr/lib/jvm, or set QUORATE_JDK to its directory" >&2
     return 1
 }

@@ -1,6 +1,6 @@
-# Sourced by a checkout's bin/quorate and by the tests' runner.
+# Sourced by the test runner, and by bin/quorate when it runs from a checkout.
 
-# Installs a Debian package, where that is possible without asking anybody.
+# Installs a Debian package without prompting. Fails unless the user is root and apt-get exists.
 install_package() {
     if [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then
         return 1

@@ -12,8 +12,8 @@
     <artifactId>quorate-picocli</artifactId>
     <name>Quorate: picocli for this Java</name>
     <description>
-        picocli's unchanged sources, compiled for the Java that runs them. Its own jar carries class files of Java 5,
-        which the JVM's start-up cache leaves out; that costs each command about 0.1 s.
+        picocli's unmodified sources, compiled for the current Java version. The published jar contains Java 5 class
+        files, which the JVM's startup cache skips. That would add about 0.1 s to every command.
     </description>
 
     <properties>
@@ -57,7 +57,7 @@
                         <configuration>
                             <showWarnings>false</showWarnings>
                             <proc>none</proc>
-                            <!-- Not our code: no lint, no checkers. -->
+                            <!-- Third-party code: no lint and no static checks. -->
                             <compilerArgs combine.self="override">
                                 <arg>-Xlint:none</arg>
                             </compilerArgs>

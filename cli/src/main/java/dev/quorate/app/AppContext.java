@@ -31,8 +31,7 @@ import java.util.Map;
 ///
 /// @param variables the environment variables of the process
 public record AppContext(Map<String, String> variables, InstantSource clock) {
-    /// How long one member may take to answer before a command decides without it. Only a member
-    /// that is frozen costs so much.
+    /// The timeout for probing one member. Only a hung member takes this long.
     public static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
 
     /// Returns `$QUORATE_HOME`. The default is `/var/lib/quorate` for root, and the XDG state
@@ -69,7 +68,7 @@ public record AppContext(Map<String, String> variables, InstantSource clock) {
         return new EtcdReleases(machine(), Clock.systemUTC());
     }
 
-    /// This machine, with the variables of this command.
+    /// Returns this machine with the environment variables of this context.
     public Machine machine() {
         var machine = Machine.current();
         return new Machine(variables, machine.osName(), machine.osArch(), machine.userName());
@@ -84,15 +83,15 @@ public record AppContext(Map<String, String> variables, InstantSource clock) {
 
     /// Opens a cluster. The caller closes it.
     ///
-    /// @param named null for the only cluster that is not destroyed
+    /// @param named the cluster name, or null to open the only cluster that is not destroyed
     public Cluster open(@Nullable String named) throws IOException {
         if (named != null) {
             return clusters().open(named);
         }
-        var home = stateDirectory();
+        var state = stateDirectory();
         var names = new ArrayList<String>();
-        for (var name : home.clusters()) {
-            if (home.cluster(name).orElseThrow().record().state() != State.DESTROYED) {
+        for (var name : state.clusters()) {
+            if (state.cluster(name).orElseThrow().record().state() != State.DESTROYED) {
                 names.add(name);
             }
         }
@@ -103,23 +102,24 @@ public record AppContext(Map<String, String> variables, InstantSource clock) {
                 names.isEmpty() ? Failure.NOT_FOUND : Failure.BAD_INPUT,
                 names.isEmpty() ? ErrorCode.NO_CLUSTER : ErrorCode.AMBIGUOUS_CLUSTER,
                 names.isEmpty()
-                        ? "no cluster is known in " + home.root()
-                        : "several clusters are known: " + String.join(", ", names),
+                        ? "no clusters found in " + state.root()
+                        : "no cluster specified, and there are several: "
+                                + String.join(", ", names),
                 "Nothing was changed.",
                 names.isEmpty()
                         ? "quorate cluster create NAME --local 3"
-                        : "say which one: -c " + names.getFirst());
+                        : "add -c NAME to the command, for example -c " + names.getFirst());
     }
 
-    /// For whatever a destroyed cluster no longer has: members, health, a plan.
+    /// Throws if the cluster was destroyed and therefore has no members, health or plan.
     public static void requireNotDestroyed(Cluster cluster) throws IOException {
         if (cluster.record().state() == State.DESTROYED) {
             throw new OperatorException(
                     Failure.NOT_FOUND,
                     ErrorCode.CLUSTER_DESTROYED,
                     "cluster %s was destroyed".formatted(cluster.name()),
-                    "Its backups, and what was set aside of its data, are as they were.",
-                    "quorate restore run -c %1$s --latest --as NAME --local 3; its data: quorate member quarantine list -c %1$s"
+                    "Its backups and quarantined data were not changed.",
+                    "quorate restore run -c %1$s --latest --as NAME --local 3  # restores it as a new cluster\nquorate member quarantine list -c %1$s  # lists its quarantined data"
                             .formatted(cluster.name()));
         }
     }

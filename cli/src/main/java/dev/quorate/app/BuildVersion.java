@@ -15,18 +15,18 @@ public final class BuildVersion {
 
     private BuildVersion() {}
 
-    /// The version that the build wrote into its resources, for example `1.4.0`.
+    /// Returns the version that the build wrote into the resources, for example `1.4.0`.
     public static String read() throws IOException {
         try (InputStream in = BuildVersion.class.getResourceAsStream(RESOURCE)) {
             if (in == null) {
-                throw new IllegalStateException(RESOURCE + " is missing from the program's jar");
+                throw new IllegalStateException(RESOURCE + " is missing from the jar");
             }
             return new String(in.readAllBytes(), StandardCharsets.UTF_8).strip();
         }
     }
 
-    /// When the program's jar was made, which tells builds of one version apart; empty when the
-    /// program runs from classes.
+    /// Returns the jar's modification time, which distinguishes builds of the same version. Empty
+    /// when running from class files.
     public static Optional<Instant> builtAt() throws IOException {
         try {
             var source = BuildVersion.class.getProtectionDomain().getCodeSource();

@@ -23,20 +23,20 @@ public final class Errors {
                             Failure.INTERRUPTED,
                             ErrorCode.INTERRUPTED,
                             "interrupted",
-                            "The steps before it are done; the operation stopped at a safe step.",
-                            "run the same command again to go on",
+                            "Completed steps are kept. The operation stopped at a safe point.",
+                            "run the same command to resume",
                             interrupted);
-            // A directory is read while its entries are gone through, where no other can be thrown.
+            // Directory streams wrap errors that occur during iteration.
             case UncheckedIOException wrapped ->
-                    explain(Objects.requireNonNull(wrapped.getCause(), "always there"));
+                    explain(Objects.requireNonNull(wrapped.getCause()));
             case AccessDeniedException denied ->
                     new OperatorException(
                             Failure.HOST_ACCESS,
                             ErrorCode.ACCESS_DENIED,
-                            "no permission for " + denied.getFile(),
+                            "permission denied: " + denied.getFile(),
                             "Nothing else was changed.",
-                            "run it as the owner of that path, or set QUORATE_HOME to a directory"
-                                    + " of your own",
+                            "run the command as the owner of that path, or set QUORATE_HOME to a"
+                                    + " directory that you own",
                             denied);
             case FileSystemException file ->
                     new OperatorException(
@@ -48,16 +48,17 @@ public final class Errors {
                                             file.getReason() == null
                                                     ? words(file.getClass().getSimpleName())
                                                     : file.getReason()),
-                            "The steps before it are done; the rest was not begun.",
-                            "see to that path, then run the same command again",
+                            "Completed steps are kept. The remaining steps were not started.",
+                            "fix the problem with that path, then run the same command again",
                             file);
             case IOException io ->
                     new OperatorException(
                             Failure.HOST_ACCESS,
                             ErrorCode.IO_ERROR,
                             String.valueOf(io.getMessage()),
-                            "The steps before it are done; the rest was not begun.",
-                            "run the same command again; quorate doctor looks at this machine",
+                            "Completed steps are kept. The remaining steps were not started.",
+                            "quorate doctor  # checks this machine\n"
+                                    + "then run the same command again",
                             io);
             default ->
                     new OperatorException(
@@ -67,14 +68,14 @@ public final class Errors {
                                     .formatted(
                                             problem.getClass().getSimpleName(),
                                             problem.getMessage()),
-                            "It is not known how far it came: look with quorate cluster status -c"
-                                    + " NAME.",
-                            "run the same command again with -v and report what it prints",
+                            "The command may have made changes. Check with 'quorate cluster status"
+                                    + " -c NAME'.",
+                            "run the same command with -v and report the output as a bug",
                             problem);
         };
     }
 
-    /// `NoSuchFileException` as `no such file`.
+    /// Converts an exception name to words: `NoSuchFileException` becomes `no such file`.
     private static String words(String exception) {
         return exception
                 .replace("Exception", "")

@@ -3,14 +3,15 @@ package dev.quorate.app;
 import dev.quorate.manager.release.ReleaseProgress;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
-/// Tells a person how far an installation is: a line for each phase, and the bytes of a long one.
-public final class InstallProgress implements ReleaseProgress, AutoCloseable {
+/// Reports the progress of an etcd installation: one line per phase, and byte counts for long
+/// phases.
+final class InstallProgress implements ReleaseProgress, AutoCloseable {
     private final EtcdVersion version;
     private final ProgressListener.Transfer progress;
     private String phase = "";
     private long seen;
 
-    public InstallProgress(EtcdVersion version, ProgressListener listener) {
+    InstallProgress(EtcdVersion version, ProgressListener listener) {
         this.version = version;
         this.progress = listener.transfer();
     }

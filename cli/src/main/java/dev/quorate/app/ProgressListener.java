@@ -8,7 +8,7 @@ public interface ProgressListener {
     /// Ignores all progress.
     ProgressListener NONE = new ProgressListener() {};
 
-    /// A stretch of work, which ends when it is closed.
+    /// A unit of work that ends when it is closed.
     interface Scope extends AutoCloseable {
         @Override
         void close();

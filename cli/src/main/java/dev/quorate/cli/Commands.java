@@ -82,9 +82,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/// The command tree: each noun with its verbs.
+/// Builds the command tree.
 final class Commands {
-    /// Writes the whole tree down, so it needs all of it.
+    /// The completion script covers every command, so it needs the full tree.
     private static final String COMPLETION = "completion";
 
     private static final Set<String> VERSION = Set.of("-V", "--version");
@@ -103,34 +103,34 @@ final class Commands {
                     etcd(),
                     new Verb("etcdctl", EtcdctlCommand::new),
                     ops(),
-                    new Verb("demo", DemoCommand::new),
+                    new Verb("demo", () -> new DemoCommand(Main::commandLine)),
                     new Verb("doctor", DoctorCommand::new),
                     new Verb(COMPLETION, CompletionCommand::new),
                     new Verb("version", VersionCommand::new));
 
     private Commands() {}
 
-    /// A place in the tree, by the word that leads to it.
-    private sealed interface Place {
+    /// A command or a group of commands, selected by one word of the command line.
+    private sealed interface Node {
         String word();
     }
 
-    private record Verb(String word, Supplier<BaseCommand> command) implements Place {}
+    private record Verb(String word, Supplier<BaseCommand> command) implements Node {}
 
-    private record Noun(String word, Supplier<Object> command, List<Place> places)
-            implements Place {
-        Noun(String word, Supplier<Object> command, Place... places) {
-            this(word, command, List.of(places));
+    private record Noun(String word, Supplier<Object> command, List<Node> children)
+            implements Node {
+        Noun(String word, Supplier<Object> command, Node... children) {
+            this(word, command, List.of(children));
         }
     }
 
-    /// All of it.
+    /// Builds the full tree.
     static CommandLine tree(Environment environment) {
         return build(ROOT, environment, List.of());
     }
 
-    /// As much of it as these arguments can need. To build every command takes longer than to start
-    /// the JVM, and each command would pay for all others.
+    /// Builds only the part of the tree that the arguments select. Building every command takes
+    /// longer than starting the JVM.
     static CommandLine treeFor(Environment environment, String... arguments) {
         if (arguments.length == 1 && VERSION.contains(arguments[0])) {
             return new CommandLine(new QuorateCommand());
@@ -141,20 +141,21 @@ final class Commands {
         return build(ROOT, environment, List.of(arguments));
     }
 
-    /// Where a word leads to no place, all of them are needed to say so.
-    private static CommandLine build(Place place, Environment environment, List<String> words) {
-        return switch (place) {
+    /// Builds a subtree. If the next word matches no child, builds all children, because help and
+    /// suggestions need them.
+    private static CommandLine build(Node node, Environment environment, List<String> words) {
+        return switch (node) {
             case Verb verb -> new CommandLine(verb.command().get().in(environment));
             case Noun noun -> {
                 var line = new CommandLine(noun.command().get());
                 var named =
-                        noun.places().stream()
-                                .filter(inner ->
-                                        words.stream().limit(1).anyMatch(inner.word()::equals))
+                        noun.children().stream()
+                                .filter(child ->
+                                        words.stream().limit(1).anyMatch(child.word()::equals))
                                 .toList();
                 var rest = words.isEmpty() ? words : words.subList(1, words.size());
-                for (var inner : named.isEmpty() ? noun.places() : named) {
-                    line.addSubcommand(inner.word(), build(inner, environment, rest));
+                for (var child : named.isEmpty() ? noun.children() : named) {
+                    line.addSubcommand(child.word(), build(child, environment, rest));
                 }
                 yield line;
             }

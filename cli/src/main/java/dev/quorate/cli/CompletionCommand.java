@@ -11,9 +11,10 @@ import picocli.CommandLine.Parameters;
 import java.util.Iterator;
 import java.util.List;
 
+/// Prints a shell completion script.
 @Command(
         name = "completion",
-        description = "Print a script with which bash or zsh completes commands and options.",
+        description = "Print a completion script for bash or zsh",
         footer = {
             "  eval \"$(quorate completion bash)\"",
             "  quorate completion bash > /etc/bash_completion.d/quorate"
@@ -23,7 +24,7 @@ final class CompletionCommand extends BaseCommand {
 
     @Parameters(
             paramLabel = "SHELL",
-            description = "${COMPLETION-CANDIDATES}.",
+            description = "One of: ${COMPLETION-CANDIDATES}.",
             completionCandidates = Shells.class)
     private String shell = "";
 
@@ -37,10 +38,9 @@ final class CompletionCommand extends BaseCommand {
     @Override
     public Integer call() {
         if (!SHELLS.contains(shell)) {
-            throw usageError(
-                    "there is no completion for '%s', only for bash and zsh".formatted(shell));
+            throw usageError("unsupported shell '%s': use bash or zsh".formatted(shell));
         }
-        // One script for both: under zsh it turns on zsh's own emulation of bash's completion.
+        // The same script works in zsh, where it enables bashcompinit.
         terminal().data(AutoComplete.bash("quorate", root()));
         return ExitCode.DONE;
     }

@@ -4,11 +4,12 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
+import dev.quorate.app.ErrorResult;
 import dev.quorate.app.Errors;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.StoreOptions;
-import dev.quorate.cli.output.Document;
+import dev.quorate.cli.output.Documents;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
 
@@ -23,8 +24,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// Tells a failure to the person or program that asked: cause, what is unchanged, what to type
-/// next.
+/// Prints an error with its cause, what is unchanged and the next command, and returns its exit
+/// code.
 public final class ErrorHandler implements IExecutionExceptionHandler, IParameterExceptionHandler {
     private static final Pattern DOCUMENT =
             Pattern.compile(
@@ -35,12 +36,12 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
             Exception problem, CommandLine commandLine, ParseResult parsed) {
         var err = commandLine.getErr();
         if (problem instanceof Terminal.Unread) {
-            err.println("note:  the rest was not looked for: " + problem.getMessage());
+            err.println("note:  stopped early: " + problem.getMessage());
             err.flush();
             return ExitCode.UNREAD;
         }
         var failure =
-                ofItsStore(
+                withStoreOptions(
                         Errors.explain(
                                 problem instanceof AfterOutputException late
                                         ? late.problem()
@@ -62,7 +63,7 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
     @Override
     public int handleParseException(ParameterException problem, String[] args) {
         var commandLine = problem.getCommandLine();
-        // Some of picocli's messages begin with the word that stands before all of them here.
+        // Some of picocli's messages have their own "Error:" prefix.
         var message = String.valueOf(problem.getMessage()).replaceFirst("^Error: ", "");
         var unchanged = "Nothing was attempted.";
         var remedy = commandLine.getCommandSpec().qualifiedName() + " --help";
@@ -82,22 +83,11 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
     }
 
     private static void print(OperatorException failure, CommandLine commandLine) {
-        commandLine
-                .getOut()
-                .println(
-                        new Document()
-                                .with("kind", "Error")
-                                .with("code", failure.code())
-                                .with("exit", failure.failure().exitCode())
-                                .with("message", failure.problem())
-                                .with("unchanged", failure.unchanged())
-                                .with("remedy", failure.remedy())
-                                .with("details", failure.details())
-                                .json());
+        commandLine.getOut().println(Documents.json(ErrorResult.of(failure)));
         commandLine.getOut().flush();
     }
 
-    /// Whether a document was asked for by arguments that cannot be parsed.
+    /// Returns whether arguments that failed to parse ask for JSON or YAML.
     private static boolean wantsDocument(String[] args) {
         return DOCUMENT.matcher(String.join(" ", args)).find();
     }
@@ -106,8 +96,9 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
         return text.lines().map(Text::printable).collect(Collectors.joining("\n       "));
     }
 
-    /// Who has named a store goes on with that one.
-    private static OperatorException ofItsStore(OperatorException failure, ParseResult parsed) {
+    /// Adds the command's store options to the remedy, so that it refers to the same store.
+    private static OperatorException withStoreOptions(
+            OperatorException failure, ParseResult parsed) {
         return leaf(parsed).commandSpec().mixins().values().stream()
                 .map(CommandSpec::userObject)
                 .filter(StoreOptions.class::isInstance)

@@ -12,21 +12,29 @@ import picocli.CommandLine.Spec;
 
 import java.io.IOException;
 
-/// The root command. It only carries its subcommands: alone it is a usage error.
+/// The root command. Running it without a subcommand is a usage error.
 @Command(
         name = "quorate",
-        description = "Keeps etcd clusters alive and makes every moment of them recoverable.",
+        description = "Manage etcd clusters, back them up, and restore them to any point in time",
         mixinStandardHelpOptions = true,
         versionProvider = QuorateCommand.Version.class,
         synopsisSubcommandLabel = "COMMAND",
-        footerHeading = "%nExample:%n",
-        footer = "  quorate --version")
+        footer = {
+            "  quorate demo                                               # see a failure and a"
+                    + " restore",
+            "  quorate cluster create dev --local 3                       # start a cluster on this"
+                    + " machine",
+            "  quorate cluster status -c dev                              # check its health",
+            "  quorate backup now -c dev                                  # take a backup",
+            "  quorate restore run -c dev --latest --as dev2 --local 3    # restore it as a new"
+                    + " cluster"
+        })
 final class QuorateCommand implements Runnable {
-    /// Every command below has it too.
+    /// Inherited by every subcommand.
     @Option(
             names = {"-v", "--verbose"},
             scope = ScopeType.INHERIT,
-            description = "With an error, show where in the program it came from.")
+            description = "Show details: the reason for each step, and stack traces for errors.")
     private boolean verbose;
 
     @Spec private CommandSpec spec;

@@ -1,4 +1,4 @@
-/// The command line: commands parse, call the modules and print.
+/// The entry point of the command line, the command tree, help and error reporting.
 @NullMarked
 package dev.quorate.cli;
 

@@ -11,11 +11,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
-/// A name becomes part of paths, arguments and certificates, so only plain ones are taken.
+/// Cluster names are restricted, because they become part of paths, arguments and certificates.
 class ClusterNameTest {
     @TempDir Path directory;
 
-    static Stream<String> unfitNames() {
+    static Stream<String> invalidNames() {
         return Stream.of(
                 "",
                 "a".repeat(64),
@@ -37,8 +37,8 @@ class ClusterNameTest {
     }
 
     @ParameterizedTest
-    @MethodSource("unfitNames")
-    void refusesAnUnfitNameAndCreatesNothing(String name) {
+    @MethodSource("invalidNames")
+    void rejectsInvalidNameAndCreatesNothing(String name) {
         var shell = new Shell(directory.resolve("home"));
 
         var result = shell.type("cluster", "create", name, "--local", "3");
@@ -50,9 +50,9 @@ class ClusterNameTest {
         assertThat(shell.home()).doesNotExist();
     }
 
-    /// Its members have names that are longer by a number.
+    /// Member names add a numeric suffix to the cluster name.
     @Test
-    void leavesRoomForTheNamesOfMembers() {
+    void limitsLengthToFitMemberNames() {
         var shell = new Shell(directory.resolve("home"));
         var longest = "a".repeat(57);
 
@@ -66,7 +66,7 @@ class ClusterNameTest {
     }
 
     @Test
-    void takesAnOptionForAnOptionEvenWhereANameBelongs() {
+    void rejectsNameThatLooksLikeAnOption() {
         var shell = new Shell(directory.resolve("home"));
 
         assertThat(shell.type("cluster", "create", "-rf", "--local", "3").exit()).isEqualTo(2);
@@ -77,7 +77,7 @@ class ClusterNameTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"0", "2", "4", "9", "-1"})
-    void refusesAnUnfitNumberOfMembers(String members) {
+    void rejectsInvalidMemberCount(String members) {
         var shell = new Shell(directory.resolve("home"));
 
         var result = shell.type("cluster", "create", "dev", "--local", members);
@@ -89,7 +89,7 @@ class ClusterNameTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"3.5", "v3.6.14", "latest", "3.99.0", "3.6.14-rc", "3.5.0"})
-    void refusesAnUnfitVersionAndSaysWhatToWrite(String version) {
+    void rejectsInvalidEtcdVersion(String version) {
         var shell = new Shell(directory.resolve("home"));
 
         var result =

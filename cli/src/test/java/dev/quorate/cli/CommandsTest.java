@@ -24,7 +24,7 @@ class CommandsTest {
 
     @ParameterizedTest
     @MethodSource("nouns")
-    void aTreeForOneNounHoldsAllThatTheWholeTreeHoldsOfIt(String noun) {
+    void partialTreeContainsAllSubcommandsOfItsNoun(String noun) {
         var whole = Commands.tree(environment);
         var part = Commands.treeFor(environment, noun, "--help");
 
@@ -33,14 +33,14 @@ class CommandsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"--help", "completion", "clutser", ""})
-    void whatIsNoNounOrDescribesAllGetsTheWholeTree(String argument) {
+    void helpCompletionAndUnknownWordsGetTheFullTree(String argument) {
         var tree = Commands.treeFor(environment, argument);
 
         assertThat(paths(tree)).isEqualTo(paths(Commands.tree(environment)));
     }
 
     @Test
-    void aVerbComesAlone() {
+    void buildsOnlyTheSelectedCommand() {
         var tree = Commands.treeFor(environment, "member", "quarantine", "list", "--help");
 
         assertThat(paths(tree))
@@ -52,13 +52,13 @@ class CommandsTest {
     }
 
     @Test
-    void theVersionNeedsNoCommand() {
+    void versionBuildsNoSubcommands() {
         assertThat(Commands.treeFor(environment, "--version").getSubcommands()).isEmpty();
     }
 
-    /// Whatever is reached over TLS is checked; who does not want that has to leave out TLS.
+    /// TLS connections are always verified. The only way to opt out is not to use TLS.
     @Test
-    void noOptionLeavesCertificatesUnchecked() {
+    void noOptionDisablesCertificateVerification() {
         var names = new TreeSet<String>();
         options(Commands.tree(environment), names);
 
@@ -72,7 +72,7 @@ class CommandsTest {
         command.getSubcommands().values().forEach(child -> options(child, names));
     }
 
-    /// The root, and the paths of one noun.
+    /// Returns the root and the command paths under one noun.
     private static Set<String> paths(CommandLine root, String noun) {
         var paths = new TreeSet<>(paths(root));
         paths.removeIf(path -> !(path + " ").startsWith(noun + " ") && !path.equals("quorate"));

@@ -15,33 +15,32 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/// The completion script, in real shells.
+/// Runs the completion script in real shells.
 class CompletionCommandTest {
     @TempDir static Path directory;
 
     @ParameterizedTest
     @ValueSource(strings = {"bash", "zsh"})
-    void isAScriptThatItsShellCanRead(String shell) throws IOException, InterruptedException {
+    void scriptHasValidSyntax(String shell) throws IOException, InterruptedException {
         requireInstalled(shell);
 
         assertThat(run(shell, "-n", script(shell).toString())).isEmpty();
     }
 
     private static void requireInstalled(String shell) throws IOException, InterruptedException {
-        var look = new ProcessBuilder("sh", "-c", "command -v " + shell).start();
-        assumeTrue(look.waitFor() == 0, shell + " is not installed: nothing is shown of it here");
+        var lookup = new ProcessBuilder("sh", "-c", "command -v " + shell).start();
+        assumeTrue(lookup.waitFor() == 0, shell + " is not installed");
     }
 
-    /// A person presses Tab in a terminal, then Enter; what the shell then runs says what it was
-    /// given.
+    /// Sends Tab and Enter to an interactive zsh, where a stub `quorate` function prints its
+    /// arguments.
     @ParameterizedTest
     @CsvSource({
         "'quorate clus', 'cluster'",
         "'quorate cluster stat', 'cluster status'",
         "'quorate cluster status --dead', 'cluster status --deadline'"
     })
-    void completesInZshWhatWasBegun(String typed, String completed)
-            throws IOException, InterruptedException {
+    void completesInZsh(String typed, String completed) throws IOException, InterruptedException {
         requireInstalled("zsh");
         var program =
                 """
@@ -80,17 +79,16 @@ class CompletionCommandTest {
         "'quorate cluster status -o js', json",
         "'quorate completion z', zsh"
     })
-    void completesInBashWhatWasBegun(String typed, String completed)
-            throws IOException, InterruptedException {
+    void completesInBash(String typed, String completed) throws IOException, InterruptedException {
         assertThat(complete(typed).lines()).contains(completed);
     }
 
     @Test
-    void offersNothingWhereNothingFits() throws IOException, InterruptedException {
+    void offersNothingForUnknownPrefix() throws IOException, InterruptedException {
         assertThat(complete("quorate cluster xyz")).isBlank();
     }
 
-    /// Is the same for each test, and takes longer than they do.
+    /// Generates the script only once, because that is slower than the tests.
     private static synchronized Path script(String shell) throws IOException {
         var script = directory.resolve("completion." + shell);
         if (!Files.exists(script)) {

@@ -21,31 +21,31 @@ import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
 
-/// What a person is told of an exception that nobody has translated.
+/// Tests how exceptions other than `OperatorException` are reported.
 class ErrorHandlerTest {
     @Test
-    void aFolderThatMayNotBeListedIsNamedAndIsNoInternalError() {
+    void accessDeniedNamesThePathAndIsNotInternal() {
         var denied = new AccessDeniedException("/store/dev/snapshots");
 
-        var told = Errors.explain(new UncheckedIOException(denied));
+        var error = Errors.explain(new UncheckedIOException(denied));
 
-        assertThat(told.failure()).isEqualTo(Failure.HOST_ACCESS);
-        assertThat(told.problem()).isEqualTo("no permission for /store/dev/snapshots");
+        assertThat(error.failure()).isEqualTo(Failure.HOST_ACCESS);
+        assertThat(error.problem()).isEqualTo("permission denied: /store/dev/snapshots");
     }
 
     @Command
-    private static final class Asked {
+    private static final class StubCommand {
         @Mixin private OutputOptions output;
     }
 
-    /// Programs read one document.
+    /// Scripts expect exactly one document on standard output.
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aFailureFollowsNoDocumentAsAnother(boolean printed) {
+    void printsErrorDocumentOnlyIfNoResultWasPrinted(boolean printed) {
         var out = new StringWriter();
         var err = new StringWriter();
         var line =
-                new CommandLine(new Asked())
+                new CommandLine(new StubCommand())
                         .setOut(new PrintWriter(out))
                         .setErr(new PrintWriter(err));
         var problem = new IOException("the disk is full");

@@ -21,14 +21,14 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.InstantSource;
 import java.util.Map;
 
-/// Releases of etcd by command, with scripts that speak like etcd's binaries.
+/// Tests the `etcd` commands with scripts in place of etcd's binaries.
 public class EtcdCommandsTest {
     @TempDir Path directory;
 
     private Shell shell;
 
     @BeforeEach
-    void freshHome() {
+    void createShell() {
         shell = new Shell(directory.resolve("home"));
     }
 
@@ -41,7 +41,7 @@ public class EtcdCommandsTest {
         "3.99.0, 'is not supported'",
         "2.3.8, 'is not supported'"
     })
-    void aVersionThatIsNoneIsAUsageErrorWithASuggestion(String version, String suggestion) {
+    void invalidVersionIsAUsageErrorWithASuggestion(String version, String suggestion) {
         var result = shell.type("etcd", "install", version);
 
         assertThat(result.exit()).isEqualTo(2);
@@ -50,7 +50,7 @@ public class EtcdCommandsTest {
     }
 
     @Test
-    void aVersionThatLosesDataIsRefused() {
+    void refusesVersionWithDataLossBug() {
         var result = shell.type("etcd", "install", "3.5.1");
 
         assertThat(result.exit()).isEqualTo(6);
@@ -58,11 +58,11 @@ public class EtcdCommandsTest {
     }
 
     @Test
-    void aDigestWithoutAFileIsAUsageError() {
+    void sha256RequiresFrom() {
         var result = shell.type("etcd", "install", "3.6.16", "--sha256", "00");
 
         assertThat(result.exit()).isEqualTo(2);
-        assertThat(result.err()).contains("--sha256 goes with --from");
+        assertThat(result.err()).contains("--sha256 requires --from");
     }
 
     @Test
@@ -82,7 +82,7 @@ public class EtcdCommandsTest {
     }
 
     @Test
-    void warnsOfABinaryThatHasChanged() throws IOException {
+    void warnsAboutChangedBinary() throws IOException {
         shell.type("etcd", "install", "3.6.16", "--from", release("3.6.16").toString());
         try (var files = Files.walk(directory.resolve("cache"))) {
             var etcd = files.filter(file -> file.endsWith("etcd")).filter(Files::isRegularFile);
@@ -97,7 +97,7 @@ public class EtcdCommandsTest {
     }
 
     @Test
-    void refusesADirectoryWithAnotherDigest() throws IOException {
+    void refusesImportWithWrongDigest() throws IOException {
         var result =
                 shell.type(
                         "etcd",
@@ -113,14 +113,14 @@ public class EtcdCommandsTest {
     }
 
     @Test
-    void theDemonstrationTakesTheEtcdThatIsOnThePath() throws IOException {
+    void demoUsesEtcdFromPath() throws IOException {
         var environment =
                 new Environment(
                         Map.of(
                                 "PATH", release("3.6.16").toString(),
                                 "QUORATE_CACHE", directory.resolve("cache").toString(),
                                 "QUORATE_ETCD_MIRROR", directory.resolve("none").toUri().toString(),
-                                // With it the story ends before there is a cluster.
+                                // An invalid port makes the demo fail before it creates a cluster.
                                 "QUORATE_FIRST_PORT", "none"),
                         false,
                         new BufferedReader(Reader.nullReader()),
@@ -147,8 +147,8 @@ public class EtcdCommandsTest {
         return release;
     }
 
-    private static void script(Path file, String says) throws IOException {
-        Files.writeString(file, "#!/bin/sh\necho '%s'\n".formatted(says));
+    private static void script(Path file, String output) throws IOException {
+        Files.writeString(file, "#!/bin/sh\necho '%s'\n".formatted(output));
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 }

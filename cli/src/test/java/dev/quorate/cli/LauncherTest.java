@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// `bin/quorate` where there is a Java without a compiler.
+/// Tests `bin/quorate` with a fake JRE, which has no compiler.
 class LauncherTest {
     @TempDir Path directory;
 
@@ -38,11 +38,11 @@ class LauncherTest {
 
     @ParameterizedTest
     @CsvSource({"'', C.UTF-8", "de_DE.UTF-8, de_DE.UTF-8"})
-    void aPackageRunsOnItAndReadsMoreThanAscii(String language, String used) throws Exception {
+    void packageRunsOnAJreAndDefaultsToUtf8(String language, String used) throws Exception {
         assertThat(launch(unpackPackage(), language, "version")).contains("started " + used);
     }
 
-    /// The first compiler starts fastest; the second one alone uses the processor's SHA-256.
+    /// C1 starts fastest, but only C2 uses the processor's SHA-256 instructions.
     @ParameterizedTest
     @CsvSource({
         "backup list -c dev, 1",
@@ -55,7 +55,7 @@ class LauncherTest {
         "-v dr drill -c dev, 4",
         "daemon --verbose run, 4"
     })
-    void whatGoesThroughWholeDatabasesHasBothCompilers(String command, int level) throws Exception {
+    void enablesC2ForCommandsThatReadWholeDatabases(String command, int level) throws Exception {
         assertThat(launch(unpackPackage(), "", command))
                 .containsPattern("TieredStopAtLevel=" + level + "(?!.*TieredStopAtLevel)");
     }
@@ -67,17 +67,18 @@ class LauncherTest {
     }
 
     @Test
-    void aCheckoutIsNotBuiltWithIt() throws Exception {
+    void checkoutRequiresAJdk() throws Exception {
         var cli = Files.createDirectories(directory.resolve("checkout/cli"));
         Files.createFile(cli.resolve("pom.xml"));
 
-        assertThat(launch(cli.resolve("bin"), "", "version")).contains("no bin/javac there");
+        assertThat(launch(cli.resolve("bin"), "", "version")).contains("bin/javac is missing");
     }
 
-    /// It looks for a version that no machine has, and believes that it is root on Debian.
+    /// The script is patched to require a Java version that does not exist, and fake `id` and
+    /// `apt-get` programs simulate root on Debian.
     @ParameterizedTest
     @CsvSource({"'', true", "/opt/chosen, false"})
-    void aCheckoutHasAMissingJdkInstalledUnlessOneWasChosen(String chosen, boolean installed)
+    void checkoutInstallsMissingJdkUnlessJavaHomeIsSet(String chosen, boolean installed)
             throws Exception {
         var bin = Files.createDirectories(directory.resolve("checkout/cli/bin"));
         Files.createFile(bin.resolveSibling("pom.xml"));
@@ -93,11 +94,11 @@ class LauncherTest {
         writeProgram(programs.resolve("apt-get"), "exit 100");
         var path = programs + ":" + System.getenv("PATH");
 
-        var said =
+        var output =
                 run(bin, "version", Map.of("PATH", path, "QUORATE_JDK", "", "JAVA_HOME", chosen));
 
-        assertThat(said).contains("no JDK 99 found");
-        assertThat(said.contains("installing openjdk-99-jdk-headless")).isEqualTo(installed);
+        assertThat(output).contains("no JDK 99 found");
+        assertThat(output.contains("installing openjdk-99-jdk-headless")).isEqualTo(installed);
     }
 
     private String launch(Path bin, String language, String command)
@@ -127,8 +128,8 @@ class LauncherTest {
         var builder = new ProcessBuilder(line).redirectErrorStream(true);
         builder.environment().putAll(environment);
         var process = builder.start();
-        var said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         process.waitFor();
-        return said;
+        return output;
     }
 }

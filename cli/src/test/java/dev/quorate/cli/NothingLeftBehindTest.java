@@ -8,7 +8,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.file.Path;
 
-/// On a machine without a home, neither a question nor bad input makes one.
+/// Read-only commands and commands with bad input do not create the state directory.
 class NothingLeftBehindTest {
     @TempDir Path directory;
 
@@ -43,7 +43,7 @@ class NothingLeftBehindTest {
         "2, cluster create Dev --local 3",
         "5, cluster status -c ../nope",
     })
-    void aCommandThatHasNothingToWorkOnCreatesNothing(int exit, String command) {
+    void doesNotCreateStateDirectory(int exit, String command) {
         var shell = new Shell(directory.resolve("state/home"));
 
         var result = shell.type(command.split(" "));

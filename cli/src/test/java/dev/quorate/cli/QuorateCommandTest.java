@@ -14,7 +14,7 @@ class QuorateCommandTest {
     private final StringWriter err = new StringWriter();
 
     @Test
-    void printsTheVersionThatTheBuildFilledIn() {
+    void printsBuildVersion() {
         int exitCode = execute("--version");
 
         assertThat(exitCode).isZero();
@@ -22,15 +22,15 @@ class QuorateCommandTest {
     }
 
     @Test
-    void helpShowsAnExample() {
+    void helpShowsGettingStartedExamples() {
         int exitCode = execute("--help");
 
         assertThat(exitCode).isZero();
-        assertThat(out.toString()).contains("Example:");
+        assertThat(out.toString()).contains("Getting started:");
     }
 
     @Test
-    void aMissingCommandIsAUsageErrorAndLeavesStandardOutputEmpty() {
+    void missingCommandIsAUsageErrorOnStandardError() {
         int exitCode = execute();
 
         assertThat(exitCode).isEqualTo(2);

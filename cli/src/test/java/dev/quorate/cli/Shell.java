@@ -17,13 +17,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// The real command line in this process, with a home of its own and nobody to be asked.
+/// Runs the real command line in this process, non-interactively, with its own state directory.
 public record Shell(Path home, InstantSource clock) {
     public Shell(Path home) {
         this(home, InstantSource.system());
     }
 
-    /// What a command left behind.
+    /// The exit code and output of a command.
     public record Result(int exit, String out, String err) {}
 
     public Environment environment() {
@@ -37,7 +37,7 @@ public record Shell(Path home, InstantSource clock) {
                 clock);
     }
 
-    /// Founds a cluster of one member that nobody has ever started.
+    /// Registers a single-member cluster without starting it.
     public void found(String name) throws IOException {
         var spec =
                 new LocalClusterSpec(FreePorts.of(home), Set.of())

@@ -16,8 +16,8 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 
-/// Serves an identity as etcd does: read anew for each handshake, and it wants to see a client's
-/// certificate.
+/// A TLS server that behaves like etcd: it rereads its certificate for each handshake and requires
+/// a client certificate.
 public final class TlsListener implements AutoCloseable {
     public interface Source {
         TlsCredentials read() throws IOException;
@@ -37,14 +37,14 @@ public final class TlsListener implements AutoCloseable {
     private void serve() {
         while (!socket.isClosed()) {
             try (var connection = socket.accept()) {
-                shakeHands(connection);
+                handshake(connection);
             } catch (IOException | GeneralSecurityException _) {
-                // The other end sees it too, and is what the tests look at.
+                // The client sees the same failure, and the tests assert on the client.
             }
         }
     }
 
-    private void shakeHands(Socket connection) throws IOException, GeneralSecurityException {
+    private void handshake(Socket connection) throws IOException, GeneralSecurityException {
         var identity = source.read();
         var factory = context(identity).getSocketFactory();
         try (var tls = (SSLSocket) factory.createSocket(connection, null, true)) {

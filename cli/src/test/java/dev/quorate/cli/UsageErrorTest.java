@@ -20,14 +20,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// What cannot be understood is refused before anything is done, with a way on.
+/// Invalid command lines are rejected with a remedy before anything is changed.
 class UsageErrorTest {
     @TempDir Path directory;
 
     private Shell shell;
 
     @BeforeEach
-    void freshHome() {
+    void createShell() {
         shell = new Shell(directory.resolve("home"));
     }
 
@@ -59,7 +59,7 @@ class UsageErrorTest {
                 "completion fish",
                 "no-such-noun"
             })
-    void exitsWithTwoAndTouchesNothing(String line) {
+    void exitsWith2AndCreatesNothing(String line) {
         var result = shell.type(line.split(" "));
 
         assertThat(result.exit()).isEqualTo(2);
@@ -72,13 +72,13 @@ class UsageErrorTest {
     }
 
     @Test
-    void suggestsTheCommandThatWasMeant() {
+    void suggestsSimilarCommand() {
         assertThat(shell.type("cluster", "statsu").err()).contains("cluster status");
         assertThat(shell.type("clsuter").err()).contains("cluster");
     }
 
     @Test
-    void suggestsTheOptionThatWasMeant() {
+    void suggestsSimilarOption() {
         assertThat(shell.type("cluster", "destroy", "--conferm", "dev").err())
                 .contains("--confirm");
     }
@@ -90,7 +90,7 @@ class UsageErrorTest {
                 "cluster --verbose status -c nope",
                 "-v member quarantine list -c nope"
             })
-    void aFailureTellsWhereItCameFromWhenAsked(String line) {
+    void verbosePrintsStackTrace(String line) {
         assertThat(shell.type(line.split(" ")).err())
                 .contains("next:  quorate cluster list", "\tat dev.quorate.");
         assertThat(shell.type("cluster", "status", "-c", "nope").err()).doesNotContain("\tat ");
@@ -113,7 +113,7 @@ class UsageErrorTest {
                 "certs renew",
                 "certs issue app"
             })
-    void aChangeMustNameItsCluster(String line) {
+    void changesRequireClusterOption(String line) {
         var result = shell.type(line.split(" "));
 
         assertThat(result.exit()).isEqualTo(2);
@@ -141,7 +141,7 @@ class UsageErrorTest {
                 "certs issue app -c nope",
                 "etcdctl -c nope -- member list"
             })
-    void anUnknownClusterIsNotFound(String line) {
+    void unknownClusterExitsWith5(String line) {
         var result = shell.type(line.split(" "));
 
         assertThat(result.exit()).isEqualTo(5);
@@ -155,7 +155,7 @@ class UsageErrorTest {
                 "cluster create dev --local 3 --etcd-version 3.5.1",
                 "restore run -c dev --latest --as new --local 3 --etcd-version 3.5.1"
             })
-    void noClusterIsMadeOfAnEtcdThatLosesData(String line) {
+    void rejectsEtcdVersionWithDataLossBug(String line) {
         var result = shell.type(line.split(" "));
 
         assertThat(result.exit()).isEqualTo(2);
@@ -163,7 +163,7 @@ class UsageErrorTest {
     }
 
     @Test
-    void whatWouldBeCreatedIsOneDocumentWhereOneWasAskedFor() {
+    void createDryRunPrintsOneJsonDocument() {
         var result = shell.type("cluster create dev --local 3 --dry-run -o json".split(" "));
 
         assertThat(document(result.out()))
@@ -179,7 +179,7 @@ class UsageErrorTest {
     }
 
     @Test
-    void aFailureIsOneDocumentWhereOneWasAskedFor() {
+    void errorIsPrintedAsJson() {
         var result = shell.type("cluster", "status", "-c", "nope", "-o", "json");
 
         assertThat(document(result.out()))
@@ -191,7 +191,7 @@ class UsageErrorTest {
     }
 
     @Test
-    void everyProblemOfASpecificationIsInTheDetailsOfTheError() throws IOException {
+    void jsonErrorListsEverySpecProblem() throws IOException {
         var file = directory.resolve("wrong.yaml");
         Files.writeString(
                 file,
@@ -230,7 +230,7 @@ class UsageErrorTest {
                 "member stop dev-1 --output=json",
                 "cluster scale x -c dev -ojson"
             })
-    void aUsageErrorIsOneDocumentToo(String line) {
+    void usageErrorIsPrintedAsJson(String line) {
         var result = shell.type(line.split(" "));
 
         assertThat(result.exit()).isEqualTo(2);
@@ -242,7 +242,7 @@ class UsageErrorTest {
     }
 
     @Test
-    void aHomeWithoutClustersSaysHowToMakeOne() {
+    void suggestsClusterCreateWhenNoClusterExists() {
         var result = shell.type("cluster", "status");
 
         assertThat(result.exit()).isEqualTo(5);
@@ -250,7 +250,7 @@ class UsageErrorTest {
     }
 
     @Test
-    void aHomeWithoutClustersHasAnEmptyList() {
+    void listsNoItemsWhenNoClusterExists() {
         var result = shell.type("cluster", "list", "-o", "json");
 
         assertThat(result.exit()).isZero();

@@ -11,7 +11,7 @@ class VersionCommandTest {
     @TempDir Path directory;
 
     @Test
-    void namesTheProgramAndTheJavaThatRunsIt() {
+    void printsQuorateAndJavaVersions() {
         var result = new Shell(directory).type("version");
 
         assertThat(result.exit()).isZero();
@@ -19,7 +19,7 @@ class VersionCommandTest {
     }
 
     @Test
-    void isADocumentForPrograms() {
+    void printsJson() {
         var result = new Shell(directory).type("version", "-o", "json");
 
         assertThat(result.out()).contains("\"version\"", "\"java\"", "\"build\"");

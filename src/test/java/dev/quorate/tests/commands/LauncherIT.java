@@ -104,7 +104,7 @@ class LauncherIT {
         var first = run(packaged.resolve("bin/quorate"), Map.of(), "--version");
         var second = run(packaged.resolve("bin/quorate"), Map.of(), "--version");
 
-        assertThat(first.err()).contains("start-up cache");
+        assertThat(first.err()).contains("startup cache");
         assertThat(second.err()).isEmpty();
         assertThat(caches()).hasSize(1).allSatisfy(cache -> assertThat(cache).isNotEmptyFile());
     }
@@ -143,7 +143,7 @@ class LauncherIT {
         assertThat(process.exitValue()).isEqualTo(signal.equals("INT") ? 130 : 143);
         Awaitility.await("their end").atMost(Duration.ofSeconds(10)).until(() -> trainers() == 0);
         assertThat(caches()).isEmpty();
-        assertThat(err).content().contains("start-up cache");
+        assertThat(err).content().contains("startup cache");
     }
 
     private long trainers() {

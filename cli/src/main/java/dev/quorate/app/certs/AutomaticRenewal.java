@@ -14,62 +14,63 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// Renews what is due without being asked: the certificates of one member at a time, so that a
-/// command never waits for more than that.
+/// Renews due certificates for the daemon. Takes the lock for one member at a time, so that an
+/// operator's command waits for at most one renewal.
 public record AutomaticRenewal(InstantSource clock) implements CertificateRenewer {
     private static final Logger LOG = LoggerFactory.getLogger(AutomaticRenewal.class);
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     @Override
     public void renew(Cluster cluster) throws IOException, InterruptedException {
-        var listeners = listeners(cluster);
+        var endpoints = endpoints(cluster);
         var statuses = CertificateStatus.of(cluster.pki(), clock.instant());
-        var plan = RenewalPlan.of(statuses, listeners, false, true);
-        for (var one : plan.oneByOne()) {
-            requireOthersProven(cluster, plan, listeners);
-            renew(cluster, one);
+        var plan = RenewalPlan.of(statuses, endpoints, false, true);
+        for (var step : plan.oneByOne()) {
+            requireOthersVerified(cluster, plan, endpoints);
+            renew(cluster, step);
         }
     }
 
-    /// But for those of members that a person wants to be left alone.
-    private List<TlsEndpoint> listeners(Cluster cluster) throws IOException, InterruptedException {
+    /// Returns the endpoints of all members that are not in maintenance.
+    private List<TlsEndpoint> endpoints(Cluster cluster) throws IOException, InterruptedException {
         var orders = cluster.state().orders();
         var now = clock.instant();
         return TlsEndpoint.of(
                         cluster,
-                        sentence ->
-                                LOG.atWarn().addKeyValue("cluster", cluster.name()).log(sentence))
+                        warning -> LOG.atWarn().addKeyValue("cluster", cluster.name()).log(warning))
                 .stream()
-                .filter(one -> !orders.maintains(one.identity().member(), now))
+                .filter(endpoint -> !orders.maintains(endpoint.identity().member(), now))
                 .toList();
     }
 
-    /// What was renewed before and is not served is for a person to look at, before the next member
-    /// may fare as badly.
-    private static void requireOthersProven(
-            Cluster cluster, RenewalPlan plan, List<TlsEndpoint> listeners)
+    /// Stops if another member does not serve its certificate. An operator must investigate before
+    /// the same failure can spread to the next member.
+    private static void requireOthersVerified(
+            Cluster cluster, RenewalPlan plan, List<TlsEndpoint> endpoints)
             throws IOException, InterruptedException {
         new ServedCertificateCheck(cluster)
-                .requireOwn(
-                        listeners.stream().filter(one -> !plan.concerns(one.member())).toList());
+                .requireCurrent(
+                        endpoints.stream()
+                                .filter(endpoint -> !plan.concerns(endpoint.member()))
+                                .toList());
     }
 
-    private void renew(Cluster cluster, RenewalPlan one) throws IOException, InterruptedException {
+    private void renew(Cluster cluster, RenewalPlan plan) throws IOException, InterruptedException {
         var command =
                 "certs renew -c "
                         + cluster.name()
-                        + one.members().stream()
+                        + plan.members().stream()
                                 .map(member -> " --member " + member.member())
                                 .collect(Collectors.joining());
-        try (var hold =
+        try (var lock =
                 cluster.state()
                         .locks()
                         .takeYielding(Role.OPERATION, command, ClusterReconciler.PERSON)) {
             var _ =
-                    CertificateRenewal.carryOut(
-                            one,
+                    CertificateRenewal.run(
+                            plan,
                             cluster,
-                            hold,
+                            lock,
                             new CertificateRenewal.Request(
                                     command, ClusterReconciler.PERSON, TIMEOUT),
                             line ->

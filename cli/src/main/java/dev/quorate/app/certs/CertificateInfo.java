@@ -1,14 +1,15 @@
 package dev.quorate.app.certs;
 
+import com.fasterxml.jackson.annotation.JsonValue;
+
 import dev.quorate.Text;
-import dev.quorate.app.certs.ServedCertificate.Match;
 import dev.quorate.certs.CertificateStatus;
+import dev.quorate.certs.CertificateStatus.Kind;
 import dev.quorate.certs.CertificateStatus.Unusable;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.certs.ClusterPki;
-import dev.quorate.certs.RenewalPolicy.Verdict;
-import dev.quorate.cli.output.Document;
-import dev.quorate.cli.output.ExitCode;
+
+import org.jspecify.annotations.Nullable;
 
 import java.time.Instant;
 import java.util.List;
@@ -16,171 +17,147 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// One certificate of a cluster: what is on disk, and what its listener serves.
+/// A certificate on disk, together with the certificate that its endpoint serves.
 ///
-/// @param served empty for what no listener serves: authorities, clients, members without a host
+/// @param served empty for CAs, clients, and members without a host
 public record CertificateInfo(CertificateStatus status, Optional<ServedCertificate> served) {
-    private static final int SERIAL_DIGITS = 16;
+    private static final String NEW_CA = "restore into a new cluster, which gets new CAs";
 
-    /// What is wrong with it, the worst first; empty when all is well.
-    public List<String> problems(String cluster) {
+    /// A problem with a certificate.
+    ///
+    /// @param critical whether connections that use the certificate fail
+    /// @param remedy empty if there is none
+    public record Problem(boolean critical, String message, String remedy) {}
+
+    /// Returns the problems of this certificate, or an empty list if it is healthy.
+    public List<Problem> problems(String cluster) {
         return switch (status) {
             case Unusable(var _, var _, var problem, var remedy) ->
-                    List.of("error: %s: %s; %s".formatted(what(), problem, remedy));
-            case Usable usable -> problems(usable, cluster);
+                    List.of(
+                            new Problem(
+                                    true,
+                                    "%s is unusable: %s".formatted(label(), problem),
+                                    remedy));
+            case Usable usable ->
+                    Stream.of(
+                                    expiry(usable, cluster),
+                                    served.map(found -> mismatch(found, cluster)))
+                            .flatMap(Optional::stream)
+                            .toList();
         };
     }
 
-    private List<String> problems(Usable usable, String cluster) {
-        var dates = dates(usable, cluster);
-        var listener = served.flatMap(found -> listener(found, cluster));
-        return Stream.of(dates, listener).flatMap(Optional::stream).toList();
-    }
-
-    private Optional<String> dates(Usable usable, String cluster) {
+    private Optional<Problem> expiry(Usable usable, String cluster) {
+        var notAfter = Text.time(usable.notAfter());
         if (expired(usable)) {
-            return Optional.of("error: %s has expired; %s".formatted(what(), renew(cluster)));
+            return Optional.of(
+                    new Problem(
+                            true,
+                            "%s expired on %s".formatted(label(), notAfter),
+                            renewal(cluster)));
         }
         return switch (usable.verdict()) {
             case FRESH -> Optional.empty();
-            case DUE -> Optional.of("warning: %s is due; %s".formatted(what(), renew(cluster)));
+            case DUE ->
+                    Optional.of(
+                            new Problem(false, label() + " is due for renewal", renewal(cluster)));
             case LIMITED_BY_CA ->
                     Optional.of(
-                            "warning: %s ends with its CA on %s; a restore as a new cluster makes a new CA"
-                                    .formatted(what(), Text.time(usable.notAfter())));
+                            new Problem(
+                                    false,
+                                    "%s expires with its CA on %s".formatted(label(), notAfter),
+                                    NEW_CA));
         };
     }
 
-    private Optional<String> listener(ServedCertificate found, String cluster) {
+    private @Nullable Problem mismatch(ServedCertificate found, String cluster) {
         return switch (found.match()) {
-            case SAME -> Optional.empty();
+            case SAME -> null;
             case OTHER ->
-                    Optional.of(
-                            "warning: %s: its listener still serves serial %s, which ends on %s; quorate member restart %s -c %s"
+                    new Problem(
+                            false,
+                            "%s is not in use: the member still serves serial %s (expires: %s)"
                                     .formatted(
-                                            what(),
+                                            label(),
                                             found.serial(),
-                                            found.ends().map(Text::time).orElse("an unknown day"),
-                                            status.owner(),
-                                            cluster));
+                                            found.notAfter().map(Text::time).orElse("unknown")),
+                            "quorate member restart %s -c %s".formatted(status.owner(), cluster));
             case UNTRUSTED ->
-                    Optional.of(
-                            "error: %s: what its listener serves is not accepted: %s"
-                                    .formatted(what(), found.reason()));
-            case SILENT ->
-                    Optional.of(
-                            "warning: %s: its listener does not answer (%s), so what it serves is not known"
-                                    .formatted(what(), found.reason()));
+                    new Problem(
+                            true,
+                            "%s failed the TLS handshake: %s".formatted(label(), found.reason()),
+                            "");
+            case UNREACHABLE ->
+                    new Problem(
+                            false,
+                            "%s was not checked: the member is unreachable (%s)"
+                                    .formatted(label(), found.reason()),
+                            "");
         };
     }
 
-    private String renew(String cluster) {
+    private String renewal(String cluster) {
         return switch (status.kind()) {
-            case CA -> "a restore as a new cluster makes a new one";
+            case CA -> NEW_CA;
             case PEER, SERVER ->
                     "quorate certs renew -c %s --member %s".formatted(cluster, status.owner());
             case CLIENT ->
-                    own()
+                    status.owner().equals(ClusterPki.OWN_CLIENT)
                             ? "quorate certs renew -c " + cluster
                             : "quorate certs issue %s -c %s".formatted(status.owner(), cluster);
         };
     }
 
-    private boolean own() {
-        return status.owner().equals(ClusterPki.OWN_CLIENT);
+    /// Returns whether the certificate has expired.
+    public static boolean expired(Usable usable) {
+        return !usable.remaining().isPositive();
     }
 
-    public int exitCode() {
-        var broken =
-                switch (status) {
-                    case Unusable _ -> true;
-                    case Usable usable -> expired(usable);
-                };
-        if (broken || served.filter(found -> found.match() == Match.UNTRUSTED).isPresent()) {
-            return ExitCode.CRITICAL;
-        }
-        var ageing = status instanceof Usable usable && usable.verdict() != Verdict.FRESH;
-        var unproven = served.filter(found -> found.match() != Match.SAME).isPresent();
-        return ageing || unproven ? ExitCode.WARNINGS : ExitCode.DONE;
+    private String label() {
+        return status.kind() == Kind.CA
+                ? "the %s certificate".formatted(status.owner())
+                : "the %s certificate of %s"
+                        .formatted(status.kind().name().toLowerCase(Locale.ROOT), status.owner());
     }
 
-    static boolean expired(Usable usable) {
-        return usable.remaining().isNegative() || usable.remaining().isZero();
-    }
-
-    public String[] cells(boolean wide) {
-        var kind = kind();
+    @JsonValue
+    Record json() {
         return switch (status) {
             case Usable usable ->
-                    new String[] {
-                        kind,
-                        usable.owner(),
-                        wide ? usable.serial() : head(usable.serial()),
-                        Text.time(usable.notAfter()),
-                        expired(usable) ? "expired" : Text.age(usable.remaining()),
-                        shown(wide)
-                    };
-            case Unusable unusable ->
-                    new String[] {kind, unusable.owner(), "unusable", "", "", shown(wide)};
+                    new UsableJson(
+                            usable.kind(),
+                            usable.owner(),
+                            true,
+                            usable.serial(),
+                            usable.notBefore(),
+                            usable.notAfter(),
+                            usable.remaining().toSeconds(),
+                            usable.names(),
+                            expired(usable) ? "EXPIRED" : usable.verdict().name(),
+                            served);
+            case Unusable(var kind, var owner, var problem, var remedy) ->
+                    new UnusableJson(kind, owner, false, "UNUSABLE", problem, remedy, served);
         };
     }
 
-    private String shown(boolean wide) {
-        return served.map(
-                        found -> {
-                            var serial = found.serial();
-                            return switch (found.match()) {
-                                case SAME -> "same";
-                                case OTHER ->
-                                        serial == null ? "other" : wide ? serial : head(serial);
-                                case UNTRUSTED -> "not accepted";
-                                case SILENT -> "no answer";
-                            };
-                        })
-                .orElse("");
-    }
+    record UsableJson(
+            Kind kind,
+            String owner,
+            boolean usable,
+            String serial,
+            Instant notBefore,
+            Instant notAfter,
+            long remainingSeconds,
+            List<String> names,
+            String verdict,
+            Optional<ServedCertificate> served) {}
 
-    private String kind() {
-        return status.kind().name().toLowerCase(Locale.ROOT);
-    }
-
-    private String what() {
-        return status.owner() + " " + kind();
-    }
-
-    private static String head(String serial) {
-        return serial.substring(0, SERIAL_DIGITS);
-    }
-
-    public Document document() {
-        var document =
-                new Document().with("kind", status.kind().name()).with("owner", status.owner());
-        switch (status) {
-            case Usable usable ->
-                    document.with("usable", true)
-                            .with("serial", usable.serial())
-                            .with("notBefore", usable.notBefore().toString())
-                            .with("notAfter", usable.notAfter().toString())
-                            .with("remainingSeconds", usable.remaining().toSeconds())
-                            .with("names", usable.names())
-                            .with("verdict", expired(usable) ? "EXPIRED" : usable.verdict().name());
-            case Unusable unusable ->
-                    document.with("usable", false)
-                            .with("verdict", "UNUSABLE")
-                            .with("problem", unusable.problem())
-                            .with("remedy", unusable.remedy());
-        }
-        return document.with(
-                "served",
-                served.map(found ->
-                                new Document()
-                                        .with("match", found.match().name())
-                                        .with("serial", found.serial())
-                                        .with(
-                                                "notAfter",
-                                                found.ends().map(Instant::toString).orElse(null))
-                                        .with("reason", found.reason())
-                                        .fields())
-                        .orElse(null));
-    }
+    record UnusableJson(
+            Kind kind,
+            String owner,
+            boolean usable,
+            String verdict,
+            String problem,
+            String remedy,
+            Optional<ServedCertificate> served) {}
 }

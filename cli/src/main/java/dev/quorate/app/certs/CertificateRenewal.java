@@ -1,5 +1,7 @@
 package dev.quorate.app.certs;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
+
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -20,60 +22,71 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// One operation that renews certificates: one member at a time, each proven before the next is
-/// touched. No etcd is restarted, since it reads its certificate anew for each handshake.
+/// Runs one journaled certificate renewal. Each member is verified before the next is renewed. No
+/// restart is needed, because etcd rereads its certificate for every handshake.
 public final class CertificateRenewal {
     private static final String KIND = "renew";
 
     private final Cluster cluster;
-    private final HeldLock hold;
+    private final HeldLock lock;
     private final Journal.Writer journal;
-    private final Consumer<String> told;
+    private final Consumer<String> progress;
     private final InstantSource clock;
     private final Duration timeout;
 
     private CertificateRenewal(
             Cluster cluster,
-            HeldLock hold,
+            HeldLock lock,
             Journal.Writer journal,
-            Consumer<String> told,
+            Consumer<String> progress,
             InstantSource clock,
             Duration timeout) {
         this.cluster = cluster;
-        this.hold = hold;
+        this.lock = lock;
         this.journal = journal;
-        this.told = told;
+        this.progress = progress;
         this.clock = clock;
         this.timeout = timeout;
     }
 
-    /// @param command as it was typed, or could be
-    public record Request(String command, String person, Duration timeout) {}
+    /// The journal details and time limit of a renewal.
+    ///
+    /// @param command the equivalent command line
+    /// @param timeout the time after which no further step starts
+    public record Request(String command, String user, Duration timeout) {}
 
-    /// @param proven whether every listener in question was seen to serve the new serial
-    public record Step(String step, String reason, String result, boolean proven, Duration took) {}
+    /// A completed step.
+    ///
+    /// @param verified whether every affected endpoint completed a handshake with the new
+    ///   certificate
+    public record Step(
+            String step,
+            String reason,
+            String result,
+            @JsonIgnore boolean verified,
+            Duration seconds) {}
 
-    public record Ended(String operation, List<Step> steps) {
-        public boolean proven() {
-            return steps.stream().allMatch(Step::proven);
-        }
-
-        public String result() {
-            return proven() ? "done" : "done, not all proven";
+    /// The result of a renewal.
+    public record Result(
+            String operation, String cluster, List<Step> steps, String result, Duration seconds) {
+        public boolean verified() {
+            return steps.stream().allMatch(Step::verified);
         }
     }
 
-    /// @param request after its timeout no further step is begun
-    /// @param told each step that is done
-    /// @throws OperatorException when a running member does not serve its new certificate
-    public static Ended carryOut(
+    /// Runs a plan. The caller holds the operation lock.
+    ///
+    /// @param progress receives one line for each completed step
+    /// @throws OperatorException if a running member does not serve its new certificate
+    public static Result run(
             RenewalPlan plan,
             Cluster cluster,
-            HeldLock hold,
+            HeldLock lock,
             Request request,
-            Consumer<String> told,
+            Consumer<String> progress,
             InstantSource clock)
             throws IOException, InterruptedException {
+        var start = System.nanoTime();
         var records = cluster.state().journal();
         var killed =
                 records.operations().stream()
@@ -81,18 +94,27 @@ public final class CertificateRenewal {
                         .toList();
         var journal =
                 records.beginUnplanned(
-                        KIND, request.person(), request.command(), hold.epoch(), clock.instant());
+                        KIND, request.user(), request.command(), lock.epoch(), clock.instant());
         try {
             var renewal =
-                    new CertificateRenewal(cluster, hold, journal, told, clock, request.timeout());
-            var ended = new Ended(journal.id(), renewal.carryOut(plan));
-            // Nobody goes on with them: what they left undone is due, and so in a later plan.
+                    new CertificateRenewal(
+                            cluster, lock, journal, progress, clock, request.timeout());
+            var steps = renewal.run(plan);
+            var result =
+                    steps.stream().allMatch(Step::verified) ? "done" : "done, not all verified";
+            // Killed renewals are never resumed: certificates they missed are still due, so a later
+            // plan includes them.
             for (var earlier : killed) {
-                records.resume(earlier, hold.epoch())
+                records.resume(earlier, lock.epoch())
                         .close("superseded by: " + request.command(), clock.instant());
             }
-            journal.close(ended.result(), clock.instant());
-            return ended;
+            journal.close(result, clock.instant());
+            return new Result(
+                    journal.id(),
+                    cluster.name(),
+                    steps,
+                    result,
+                    Duration.ofNanos(System.nanoTime() - start));
         } catch (OperatorException | IOException problem) {
             journal.close("failed: " + problem.getMessage(), clock.instant());
             throw problem;
@@ -102,81 +124,92 @@ public final class CertificateRenewal {
         }
     }
 
-    private List<Step> carryOut(RenewalPlan plan) throws IOException, InterruptedException {
-        var begun = System.nanoTime();
+    private List<Step> run(RenewalPlan plan) throws IOException, InterruptedException {
+        var start = System.nanoTime();
         var steps = new ArrayList<Step>();
-        var listeners = TlsEndpoint.of(cluster, _ -> {});
+        var endpoints = TlsEndpoint.of(cluster, _ -> {});
         for (var planned : plan.members()) {
-            checkTime(begun);
+            checkTime(start);
             var member = planned.member();
-            var both = listeners.stream().filter(one -> one.member().equals(member)).toList();
+            var both =
+                    endpoints.stream()
+                            .filter(endpoint -> endpoint.member().equals(member))
+                            .toList();
             if (both.isEmpty()) {
-                // Removed while a person was asked: nobody would delete what it is given now.
-                told.accept(
-                        "  - %s is gone, or its host does not tell: nothing was renewed"
+                // The member was removed during confirmation. New certificates for it would never
+                // be deleted.
+                progress.accept(
+                        "  - Skipped %s: the member was removed, or its host cannot be inspected"
                                 .formatted(member));
                 continue;
             }
-            steps.add(done(planned.step(), planned.reason(), () -> renew(both)));
+            steps.add(
+                    runStep(
+                            RenewalPlan.certificatesOf(member),
+                            planned.reason(),
+                            () -> renew(both)));
         }
         if (plan.own().isPresent()) {
-            checkTime(begun);
-            steps.add(done(RenewalPlan.OWN_STEP, plan.own().get(), this::renewOwn));
+            checkTime(start);
+            steps.add(runStep(RenewalPlan.OWN_CERTIFICATE, plan.own().get(), this::renewOwn));
         }
         return steps;
     }
 
     private interface Work {
-        /// @return those that do not run, for whom there is no proof
+        /// Renews certificates and returns the endpoints that could not be verified because they
+        /// are not listening.
         List<TlsEndpoint> run() throws IOException, InterruptedException;
     }
 
-    private Step done(String what, String reason, Work work)
+    private Step runStep(String certificates, String reason, Work work)
             throws IOException, InterruptedException {
-        hold.check();
-        var begun = System.nanoTime();
-        journal.unplanned(Type.INTENT, what, reason, clock.instant());
-        var silent = attempt(what, work);
-        var took = Duration.ofNanos(System.nanoTime() - begun);
+        var step = "renew " + certificates;
+        lock.check();
+        var start = System.nanoTime();
+        journal.unplanned(Type.INTENT, step, reason, clock.instant());
+        var unreachable = attempt(step, work);
+        var took = Duration.ofNanos(System.nanoTime() - start);
         var result =
-                silent.isEmpty()
+                unreachable.isEmpty()
                         ? "done"
-                        : "done, not proven: nothing listens on the " + silent.getFirst();
-        journal.unplanned(Type.DONE, what, silent.isEmpty() ? "proven" : result, clock.instant());
-        told.accept(
-                "  %s %s (%s)%s"
-                        .formatted(
-                                silent.isEmpty() ? "✔" : "!",
-                                what,
-                                Text.seconds(took),
-                                silent.isEmpty() ? "" : ": " + result));
-        return new Step(what, reason, result, silent.isEmpty(), took);
+                        : "done, not verified: nothing is listening on the "
+                                + unreachable.getFirst();
+        journal.unplanned(
+                Type.DONE, step, unreachable.isEmpty() ? "verified" : result, clock.instant());
+        progress.accept(
+                unreachable.isEmpty()
+                        ? "  ✔ Renewed %s (%s)".formatted(certificates, Text.seconds(took))
+                        : "  ! Renewed %s, not verified: nothing is listening on the %s"
+                                .formatted(certificates, unreachable.getFirst()));
+        return new Step(step, reason, result, unreachable.isEmpty(), took);
     }
 
-    private List<TlsEndpoint> attempt(String what, Work work)
+    private List<TlsEndpoint> attempt(String step, Work work)
             throws IOException, InterruptedException {
         try {
             return work.run();
         } catch (OperatorException | IOException problem) {
             journal.unplanned(
-                    Type.FAILED, what, String.valueOf(problem.getMessage()), clock.instant());
+                    Type.FAILED, step, String.valueOf(problem.getMessage()), clock.instant());
             throw problem;
         }
     }
 
-    private void checkTime(long begunNanos) {
-        if (System.nanoTime() - begunNanos > timeout.toNanos()) {
+    private void checkTime(long startNanos) {
+        if (System.nanoTime() - startNanos > timeout.toNanos()) {
             throw new OperatorException(
                     Failure.TIMED_OUT,
                     ErrorCode.TIMED_OUT,
-                    "the certificates were not all renewed within %d s"
-                            .formatted(timeout.toSeconds()),
-                    "Those renewed so far are proven; the rest was not touched.",
-                    "run the same command again to go on");
+                    "certificate renewal timed out after %s".formatted(Text.duration(timeout)),
+                    "Completed renewals are kept. The remaining certificates were not changed.",
+                    "run the same command to resume");
         }
     }
 
-    /// @param both listeners of one member
+    /// Renews one member.
+    ///
+    /// @param both its peer and client endpoints
     private List<TlsEndpoint> renew(List<TlsEndpoint> both)
             throws IOException, InterruptedException {
         cluster.pki()
@@ -185,7 +218,7 @@ public final class CertificateRenewal {
                         StepExecutor.certificateNames(both.getFirst().host()),
                         cluster.spec().tls().leafValidity(),
                         clock.instant());
-        return new ServedCertificateCheck(cluster).ofOwn(both);
+        return new ServedCertificateCheck(cluster).awaitCurrent(both);
     }
 
     private List<TlsEndpoint> renewOwn() throws IOException, InterruptedException {
@@ -196,9 +229,11 @@ public final class CertificateRenewal {
                         clock.instant());
         var clientPorts =
                 TlsEndpoint.of(cluster, _ -> {}).stream()
-                        .filter(one -> one.kind() == Kind.SERVER)
+                        .filter(endpoint -> endpoint.kind() == Kind.SERVER)
                         .toList();
         return new ServedCertificateCheck(cluster)
-                .of(clientPorts, (_, handshake) -> handshake instanceof HandshakeResult.Completed);
+                .await(
+                        clientPorts,
+                        (_, handshake) -> handshake instanceof HandshakeResult.Completed);
     }
 }

@@ -5,10 +5,10 @@ import dev.quorate.manager.control.Cluster;
 
 import java.io.IOException;
 
-/// Replaces the certificates of a cluster that are due.
+/// Renews the certificates of a cluster that are due.
 @FunctionalInterface
 public interface CertificateRenewer {
-    /// @throws OperatorException when a member does not serve its new certificate, or somebody else
-    ///   holds the cluster
+    /// @throws OperatorException if a member does not serve its new certificate, or another
+    ///   operation holds the lock
     void renew(Cluster cluster) throws IOException, InterruptedException;
 }

@@ -14,31 +14,38 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Whose certificates are to be replaced, one after the other, and why.
+/// Lists the certificates to renew, in order, with the reason for each.
 ///
-/// @param own why our own client certificate is among them; empty when it is not
+/// @param own the reason to renew Quorate's client certificate; empty if it is not renewed
 public record RenewalPlan(List<MemberRenewal> members, Optional<String> own) {
-    public record MemberRenewal(String member, String reason) {
-        public String step() {
-            return "renew both certificates of " + member;
-        }
-    }
+    static final String OWN_CERTIFICATE = "Quorate's client certificate";
 
-    public static final String OWN_STEP = "renew the manager's own client certificate";
+    /// A member whose peer and server certificates are renewed.
+    public record MemberRenewal(String member, String reason) {}
 
-    /// @param listeners of the members in question
-    /// @param all whether to renew what is not due, too
-    /// @param withOwn whether our own client certificate is in question
+    /// A step that has not run.
+    public record PlannedStep(String step, String reason) {}
+
+    /// The result of a dry run. It has the fields of other dry runs, so `operation` is always
+    /// empty.
+    public record Preview(
+            Optional<String> operation, String cluster, List<PlannedStep> steps, String end) {}
+
+    /// Plans a renewal.
+    ///
+    /// @param endpoints the endpoints of the members to consider
+    /// @param all whether to include certificates that are not due
+    /// @param withOwn whether to consider Quorate's client certificate
     public static RenewalPlan of(
             List<CertificateStatus> statuses,
-            List<TlsEndpoint> listeners,
+            List<TlsEndpoint> endpoints,
             boolean all,
             boolean withOwn) {
         var members = new ArrayList<MemberRenewal>();
-        for (var member : listeners.stream().map(TlsEndpoint::member).distinct().toList()) {
-            listeners.stream()
-                    .filter(one -> one.member().equals(member))
-                    .flatMap(one -> reason(statuses, one.kind(), member, all).stream())
+        for (var member : endpoints.stream().map(TlsEndpoint::member).distinct().toList()) {
+            endpoints.stream()
+                    .filter(endpoint -> endpoint.member().equals(member))
+                    .flatMap(endpoint -> reason(statuses, endpoint.kind(), member, all).stream())
                     .findFirst()
                     .ifPresent(reason -> members.add(new MemberRenewal(member, reason)));
         }
@@ -49,13 +56,38 @@ public record RenewalPlan(List<MemberRenewal> members, Optional<String> own) {
                         : Optional.empty());
     }
 
-    /// The same in plans of one member each, then our own certificate.
+    /// Splits this plan into one plan per member, followed by one for Quorate's client certificate.
     List<RenewalPlan> oneByOne() {
         return Stream.concat(
                         members.stream()
                                 .map(member -> new RenewalPlan(List.of(member), Optional.empty())),
                         own.stream().map(reason -> new RenewalPlan(List.of(), Optional.of(reason))))
                 .toList();
+    }
+
+    static String certificatesOf(String member) {
+        return "the certificates of " + member;
+    }
+
+    public List<PlannedStep> steps() {
+        return Stream.concat(
+                        members.stream()
+                                .map(renewal ->
+                                        new PlannedStep(
+                                                "renew " + certificatesOf(renewal.member()),
+                                                renewal.reason())),
+                        own.stream()
+                                .map(reason -> new PlannedStep("renew " + OWN_CERTIFICATE, reason)))
+                .toList();
+    }
+
+    /// Returns this plan as the result of a dry run.
+    public Preview preview(String cluster, boolean all) {
+        return new Preview(
+                Optional.empty(),
+                cluster,
+                steps(),
+                all ? "no other certificates to renew" : "no other certificate is due");
     }
 
     boolean concerns(String member) {
@@ -87,10 +119,12 @@ public record RenewalPlan(List<MemberRenewal> members, Optional<String> own) {
             return Optional.of("has expired");
         }
         if (usable.verdict() == Verdict.DUE) {
-            return Optional.of("is due, %s left".formatted(Text.age(usable.remaining())));
+            return Optional.of("expires in %s".formatted(Text.age(usable.remaining())));
         }
         return all
-                ? Optional.of("has %s left, asked for".formatted(Text.age(usable.remaining())))
+                ? Optional.of(
+                        "expires in %s, renewal requested with --all"
+                                .formatted(Text.age(usable.remaining())))
                 : Optional.empty();
     }
 }

@@ -1,5 +1,6 @@
 package dev.quorate.app.certs;
 
+import dev.quorate.Text;
 import dev.quorate.certs.HandshakeResult;
 import dev.quorate.certs.HandshakeResult.Broken;
 import dev.quorate.certs.HandshakeResult.Completed;
@@ -16,51 +17,53 @@ import org.jspecify.annotations.Nullable;
 import java.time.Instant;
 import java.util.Optional;
 
-/// What a listener really serves, compared with the certificate on disk.
+/// The certificate that an endpoint serves, compared with the certificate on disk.
 ///
-/// @param serial null when it served none
-/// @param ends when that certificate does; empty when it served none
-/// @param reason what the handshake said when it did not go well; else empty
+/// @param serial null if no certificate was served
+/// @param notAfter empty if no certificate was served
+/// @param reason the handshake error, or empty if the handshake succeeded
 public record ServedCertificate(
-        Match match, @Nullable String serial, Optional<Instant> ends, String reason) {
-    /// How the served certificate compares.
-    enum Match {
-        /// It is the one on disk.
+        Match match, @Nullable String serial, Optional<Instant> notAfter, String reason) {
+    /// The result of the comparison.
+    public enum Match {
+        /// The endpoint serves the certificate on disk.
         SAME,
-        /// It is another one, which is trusted too.
+        /// The endpoint serves a different, trusted certificate.
         OTHER,
-        /// Those who connect do not accept it, or are not accepted.
+        /// One side of the handshake rejected the other, or the endpoint does not use TLS.
         UNTRUSTED,
-        /// Nothing answers there, so it is not known.
-        SILENT
+        /// The endpoint did not respond.
+        UNREACHABLE
     }
 
-    /// @param onDisk the serial of the certificate that ought to be served; empty when unusable
+    /// Compares the result of a handshake with the certificate on disk.
+    ///
+    /// @param onDisk the serial of the expected certificate; empty if that certificate is unusable
     public static ServedCertificate of(HandshakeResult handshake, String onDisk) {
         var serial = handshake.served().map(SerialNumbers::of).orElse(null);
-        var ends = handshake.served().map(one -> one.getNotAfter().toInstant());
+        var notAfter = handshake.served().map(certificate -> certificate.getNotAfter().toInstant());
         return switch (handshake) {
             case Completed _ ->
                     new ServedCertificate(
-                            onDisk.equals(serial) ? Match.SAME : Match.OTHER, serial, ends, "");
+                            onDisk.equals(serial) ? Match.SAME : Match.OTHER, serial, notAfter, "");
             case Rejected(var _, var reason) ->
-                    new ServedCertificate(Match.UNTRUSTED, serial, ends, reason);
+                    new ServedCertificate(Match.UNTRUSTED, serial, notAfter, reason);
             case Untrusted(var _, var reason) ->
-                    new ServedCertificate(Match.UNTRUSTED, serial, ends, reason);
+                    new ServedCertificate(Match.UNTRUSTED, serial, notAfter, reason);
             case NoTls(var reason) ->
                     new ServedCertificate(Match.UNTRUSTED, null, Optional.empty(), reason);
             case Broken(var reason) ->
-                    new ServedCertificate(Match.SILENT, null, Optional.empty(), reason);
+                    new ServedCertificate(Match.UNREACHABLE, null, Optional.empty(), reason);
             case Refused(var reason) ->
-                    new ServedCertificate(Match.SILENT, null, Optional.empty(), reason);
+                    new ServedCertificate(Match.UNREACHABLE, null, Optional.empty(), reason);
             case Unreachable(var reason) ->
-                    new ServedCertificate(Match.SILENT, null, Optional.empty(), reason);
+                    new ServedCertificate(Match.UNREACHABLE, null, Optional.empty(), reason);
             case TimedOut(var deadline) ->
                     new ServedCertificate(
-                            Match.SILENT,
+                            Match.UNREACHABLE,
                             null,
                             Optional.empty(),
-                            "no answer within %d ms".formatted(deadline.toMillis()));
+                            "no response within %s".formatted(Text.duration(deadline)));
         };
     }
 }

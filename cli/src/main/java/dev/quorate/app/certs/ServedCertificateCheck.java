@@ -15,94 +15,100 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 
-/// Proves by handshake what the listeners of a cluster serve.
+/// Uses TLS handshakes to verify which certificates the members serve.
 record ServedCertificateCheck(Cluster cluster) {
     private static final Duration DEADLINE = Duration.ofSeconds(15);
     private static final Duration INTERVAL = Duration.ofMillis(200);
 
     interface Condition {
-        boolean holds(TlsEndpoint listener, HandshakeResult handshake) throws IOException;
+        boolean holds(TlsEndpoint endpoint, HandshakeResult handshake) throws IOException;
     }
 
-    /// That each serves what is on disk for it.
+    /// Waits until each endpoint serves its certificate from disk.
     ///
-    /// @return those where nothing listens
-    /// @throws OperatorException when one serves something else for too long
-    List<TlsEndpoint> ofOwn(List<TlsEndpoint> listeners) throws IOException, InterruptedException {
-        return of(listeners, this::servesItsOwn);
+    /// @return the endpoints that are not listening
+    /// @throws OperatorException if an endpoint still serves another certificate at the deadline
+    List<TlsEndpoint> awaitCurrent(List<TlsEndpoint> endpoints)
+            throws IOException, InterruptedException {
+        return await(endpoints, this::servesCurrent);
     }
 
-    /// That our own certificate is refused is no matter: it may have expired too, and comes last.
-    private boolean servesItsOwn(TlsEndpoint listener, HandshakeResult handshake)
+    /// Checks the served serial. A rejection of Quorate's client certificate is ignored, because
+    /// that certificate may also have expired and is renewed last.
+    private boolean servesCurrent(TlsEndpoint endpoint, HandshakeResult handshake)
             throws IOException {
         return !(handshake instanceof HandshakeResult.Untrusted)
-                && handshake.served().map(SerialNumbers::of).equals(Optional.of(serial(listener)));
+                && handshake.served().map(SerialNumbers::of).equals(Optional.of(serial(endpoint)));
     }
 
-    private String serial(TlsEndpoint listener) throws IOException {
-        return SerialNumbers.of(listener.pair(cluster.pki()).read().certificate());
+    private String serial(TlsEndpoint endpoint) throws IOException {
+        return SerialNumbers.of(endpoint.pair(cluster.pki()).read().certificate());
     }
 
-    /// The same at once, for those that had time to.
-    void requireOwn(List<TlsEndpoint> listeners) throws IOException, InterruptedException {
-        for (var listener : listeners) {
-            var handshake = listener.probe(cluster.pki(), DEADLINE);
-            var match = ServedCertificate.of(handshake, serial(listener)).match();
+    /// Checks once, without waiting, that no endpoint serves an outdated or untrusted certificate.
+    void requireCurrent(List<TlsEndpoint> endpoints) throws IOException, InterruptedException {
+        for (var endpoint : endpoints) {
+            var handshake = endpoint.probe(cluster.pki(), DEADLINE);
+            var match = ServedCertificate.of(handshake, serial(endpoint)).match();
             if ((match == Match.OTHER || match == Match.UNTRUSTED)
-                    && !servesItsOwn(listener, handshake)) {
-                throw unproven(listener, handshake);
+                    && !servesCurrent(endpoint, handshake)) {
+                throw notServed(endpoint, handshake);
             }
         }
     }
 
-    /// As above, for another condition.
-    List<TlsEndpoint> of(List<TlsEndpoint> listeners, Condition condition)
+    /// Waits until the condition holds for each endpoint, and returns the endpoints that are not
+    /// listening.
+    List<TlsEndpoint> await(List<TlsEndpoint> endpoints, Condition condition)
             throws IOException, InterruptedException {
-        var silent = new ArrayList<TlsEndpoint>();
-        for (var listener : listeners) {
-            if (!listens(listener, condition)) {
-                silent.add(listener);
+        var unreachable = new ArrayList<TlsEndpoint>();
+        for (var endpoint : endpoints) {
+            if (!listens(endpoint, condition)) {
+                unreachable.add(endpoint);
             }
         }
-        return silent;
+        return unreachable;
     }
 
-    /// Returns once the condition holds, or false when nothing listens there.
+    /// Returns true once the condition holds, or false if the endpoint is not listening.
     ///
-    /// @throws OperatorException when something listens and the condition does not hold in time
-    private boolean listens(TlsEndpoint listener, Condition condition)
+    /// @throws OperatorException if the endpoint is listening and the condition does not hold by
+    ///   the deadline
+    private boolean listens(TlsEndpoint endpoint, Condition condition)
             throws IOException, InterruptedException {
-        var begun = System.nanoTime();
+        var start = System.nanoTime();
         while (true) {
-            var handshake = listener.probe(cluster.pki(), DEADLINE);
+            var handshake = endpoint.probe(cluster.pki(), DEADLINE);
             if (handshake instanceof HandshakeResult.Refused
                     || handshake instanceof HandshakeResult.Unreachable) {
                 return false;
             }
-            if (condition.holds(listener, handshake)) {
+            if (condition.holds(endpoint, handshake)) {
                 return true;
             }
-            if (System.nanoTime() - begun > DEADLINE.toNanos()) {
-                throw unproven(listener, handshake);
+            if (System.nanoTime() - start > DEADLINE.toNanos()) {
+                throw notServed(endpoint, handshake);
             }
-            // A handshake fails that meets etcd's reading of the files just while they change.
+            // A handshake can fail if etcd reads the files while they are being replaced.
             LockSupport.parkNanos(INTERVAL.toNanos());
         }
     }
 
-    private OperatorException unproven(TlsEndpoint listener, HandshakeResult handshake)
+    private OperatorException notServed(TlsEndpoint endpoint, HandshakeResult handshake)
             throws IOException {
-        var served = ServedCertificate.of(handshake, serial(listener));
+        var served = ServedCertificate.of(handshake, serial(endpoint));
         return new OperatorException(
                 Failure.FAILED,
                 ErrorCode.CERT_NOT_SERVED,
-                "the %s does not work with its new certificate: it serves %s%s"
+                "cannot verify the new certificate: the %s serves %s%s"
                         .formatted(
-                                listener,
-                                served.serial() == null ? "none" : "serial " + served.serial(),
+                                endpoint,
+                                served.serial() == null
+                                        ? "no certificate"
+                                        : "serial " + served.serial(),
                                 served.reason().isEmpty() ? "" : " (" + served.reason() + ")"),
-                "The new certificate is on disk; no certificate after it was touched.",
-                "quorate certs status -c %s, then quorate member restart %s -c %s"
-                        .formatted(cluster.name(), listener.member(), cluster.name()));
+                "The new certificate is on disk. The remaining certificates were not changed.",
+                "quorate certs status -c %s\nquorate member restart %s -c %s"
+                        .formatted(cluster.name(), endpoint.member(), cluster.name()));
     }
 }

@@ -19,33 +19,33 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// One of a member's two ports, where it serves one of its two certificates.
+/// A member's peer port or client port, each of which serves its own certificate.
 ///
-/// @param identity of the member, as the record on its host says
+/// @param identity the member's identity record, read from its host
 /// @param kind [Kind#PEER] or [Kind#SERVER]
 public record TlsEndpoint(IdentityRecord identity, HostSpec host, Kind kind) {
-    /// Both listeners of every member that this cluster has placed on a host, by the records there.
-    /// One host that does not tell keeps nobody from the others.
+    /// Returns both endpoints of every member that has an identity record of this cluster on a
+    /// host. Hosts that cannot be inspected are skipped.
     ///
-    /// @param leftOut is told of such a host, in a sentence
-    public static List<TlsEndpoint> of(Cluster cluster, Consumer<String> leftOut)
+    /// @param skipped receives a warning for each skipped host
+    public static List<TlsEndpoint> of(Cluster cluster, Consumer<String> skipped)
             throws IOException, InterruptedException {
         var uid = cluster.record().uid();
-        var listeners = new ArrayList<TlsEndpoint>();
+        var endpoints = new ArrayList<TlsEndpoint>();
         for (var host : cluster.spec().hosts()) {
-            identity(cluster, host, leftOut)
+            identity(cluster, host, skipped)
                     .filter(identity -> identity.clusterUid().equals(uid))
                     .ifPresent(identity -> {
-                        listeners.add(new TlsEndpoint(identity, host, Kind.PEER));
-                        listeners.add(new TlsEndpoint(identity, host, Kind.SERVER));
+                        endpoints.add(new TlsEndpoint(identity, host, Kind.PEER));
+                        endpoints.add(new TlsEndpoint(identity, host, Kind.SERVER));
                     });
         }
-        return listeners;
+        return endpoints;
     }
 
     private static Optional<IdentityRecord> identity(
-            Cluster cluster, HostSpec host, Consumer<String> leftOut) throws InterruptedException {
-        var reason = "its disk does not answer";
+            Cluster cluster, HostSpec host, Consumer<String> skipped) throws InterruptedException {
+        var reason = "its disk is not responding";
         try {
             var facts = cluster.hosts().inspect(host, AppContext.PROBE_TIMEOUT);
             if (facts.isPresent()
@@ -54,13 +54,12 @@ public record TlsEndpoint(IdentityRecord identity, HostSpec host, Kind kind) {
                 return facts.get().identity();
             }
             if (facts.isPresent()) {
-                reason = "etcd runs there, and no record tells whose member it is";
+                reason = "etcd is running there without an identity record";
             }
         } catch (IOException | OperatorException unreadable) {
             reason = String.valueOf(unreadable.getMessage());
         }
-        leftOut.accept(
-                "the certificates on host %s are left out: %s".formatted(host.name(), reason));
+        skipped.accept("skipped the certificates on host %s: %s".formatted(host.name(), reason));
         return Optional.empty();
     }
 
@@ -68,7 +67,7 @@ public record TlsEndpoint(IdentityRecord identity, HostSpec host, Kind kind) {
         return identity.member();
     }
 
-    /// Whether a person means its member: by name, id or host.
+    /// Returns whether the text is this member's name, ID or host name.
     public boolean isOf(String text) {
         return member().equals(text)
                 || host.name().equals(text)
@@ -79,26 +78,27 @@ public record TlsEndpoint(IdentityRecord identity, HostSpec host, Kind kind) {
         return kind == Kind.PEER ? host.peerPort() : host.clientPort();
     }
 
-    /// The pair on disk that it ought to serve.
+    /// Returns the key pair on disk that this endpoint should serve.
     KeyPairDirectory pair(ClusterPki pki) {
         var files = pki.member(member());
         return kind == Kind.PEER ? files.peer() : files.server();
     }
 
-    /// Shakes hands as one who is let in, so that the member has no failed handshake to log.
+    /// Connects with a trusted client certificate, so that the member does not log a failed
+    /// handshake.
     HandshakeResult probe(ClusterPki pki, Duration deadline)
             throws IOException, InterruptedException {
         return prober(pki).probe(host.address(), port(), deadline);
     }
 
     public HandshakeProbe prober(ClusterPki pki) throws IOException {
-        var visitor = kind == Kind.PEER ? pair(pki) : pki.client(ClusterPki.OWN_CLIENT);
+        var clientPair = kind == Kind.PEER ? pair(pki) : pki.client(ClusterPki.OWN_CLIENT);
         try {
-            return HandshakeProbe.as(visitor.read());
+            return HandshakeProbe.as(clientPair.read());
         } catch (OperatorException unusable) {
-            // Without a certificate of our own the listener shows its own all the same.
-            var authority = kind == Kind.PEER ? pki.peerAuthority() : pki.clientAuthority();
-            return HandshakeProbe.anonymous(List.of(authority.certificate()));
+            // The endpoint presents its certificate even if the client has none.
+            var ca = kind == Kind.PEER ? pki.peerAuthority() : pki.clientAuthority();
+            return HandshakeProbe.anonymous(List.of(ca.certificate()));
         }
     }
 

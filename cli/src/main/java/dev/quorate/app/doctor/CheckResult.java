@@ -1,13 +1,13 @@
 package dev.quorate.app.doctor;
 
-/// What was found about one thing that clusters need.
+/// The result of one check of this machine.
 ///
-/// @param value as it is on this machine
-/// @param limit what it has to be
-/// @param remedy what to do about it; empty when it is good
+/// @param value the measured value
+/// @param limit the expected value
+/// @param remedy the fix; empty if the check passed
 public record CheckResult(
         String check, CheckStatus verdict, String value, String limit, String remedy) {
-    static CheckResult good(String check, String value, String limit) {
-        return new CheckResult(check, CheckStatus.GOOD, value, limit, "");
+    static CheckResult ok(String check, String value, String limit) {
+        return new CheckResult(check, CheckStatus.OK, value, limit, "");
     }
 }

@@ -3,19 +3,16 @@ package dev.quorate.app.doctor;
 import java.util.Collection;
 import java.util.Comparator;
 
-/// How good something is, the best first.
+/// The outcome of a check, ordered from best to worst.
 public enum CheckStatus {
-    GOOD,
-    /// Clusters run, but worse or less safely than they could.
+    OK,
+    /// Clusters can run, but with reduced performance or safety.
     WARNING,
-    /// Clusters cannot run here, or not safely.
-    BAD;
+    /// Clusters cannot run safely on this machine.
+    FAILED;
 
-    /// The worst of all, which is that of the machine.
-    public static CheckStatus worst(Collection<CheckResult> findings) {
-        return findings.stream()
-                .map(CheckResult::verdict)
-                .max(Comparator.naturalOrder())
-                .orElse(GOOD);
+    /// Returns the worst status among the results.
+    public static CheckStatus worst(Collection<CheckResult> results) {
+        return results.stream().map(CheckResult::verdict).max(Comparator.naturalOrder()).orElse(OK);
     }
 }

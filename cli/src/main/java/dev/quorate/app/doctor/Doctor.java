@@ -1,25 +1,20 @@
 package dev.quorate.app.doctor;
 
 import dev.quorate.OperatorException;
-import dev.quorate.manager.release.install.EtcdReleases;
+import dev.quorate.app.AppContext;
 import dev.quorate.manager.spec.local.PortChooser;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 
-/// Looks at everything that clusters on this machine need. Changes nothing that stays.
-///
-/// @param home where the manager keeps its things; need not exist
-/// @param path the `PATH` that members are started with
-public record Doctor(
-        Path home, String path, EtcdReleases releases, PortChooser ports, InstantSource clock) {
-    /// What the start guard of members runs.
+/// Checks whether this machine can run etcd clusters. Makes no lasting changes.
+public record Doctor(AppContext app) {
+    /// The programs that a member's start guard script runs.
     private static final List<String> PROGRAMS =
             List.of(
                     "sh",
@@ -36,34 +31,40 @@ public record Doctor(
     private static final int MEMBERS_MAX = 7;
     private static final Path PROCESS_LIMITS = Path.of("/proc/self/limits");
 
-    public List<CheckResult> examine() throws IOException, InterruptedException {
-        var findings = new ArrayList<CheckResult>();
+    /// The results of all checks, and the worst status among them.
+    public record Report(List<CheckResult> items, CheckStatus verdict) {}
+
+    /// Runs all checks. The state directory does not have to exist.
+    public Report run() throws IOException, InterruptedException {
+        var releases = app.releases();
+        var ports = app.ports();
+        var results = new ArrayList<CheckResult>();
         var version = Runtime.version();
-        findings.add(
+        results.add(
                 Thresholds.java(
                         version.feature(),
                         "%s, %s".formatted(version, System.getProperty("java.vendor"))));
-        findings.add(EtcdCheck.run(releases));
-        findings.addAll(new StateDirectoryCheck(home, clock).run());
-        findings.add(freePorts());
-        findings.add(openFiles());
-        findings.add(
+        results.add(EtcdCheck.run(releases));
+        results.addAll(new StateDirectoryCheck(app.stateRoot(), app.clock()).run());
+        results.add(freePorts(ports));
+        results.add(openFiles());
+        results.add(
                 Thresholds.programs(
                         PROGRAMS, PROGRAMS.stream().filter(name -> !present(name)).toList()));
-        return findings;
+        return new Report(results, CheckStatus.worst(results));
     }
 
-    private CheckResult freePorts() throws IOException {
+    private static CheckResult freePorts(PortChooser ports) throws IOException {
         var limit = "%d free pairs".formatted(MEMBERS_MAX);
         try {
             var pairs = ports.choose(MEMBERS_MAX, Set.of());
-            return CheckResult.good(
+            return CheckResult.ok(
                     "ports",
                     "%d to %d".formatted(pairs.getFirst().client(), pairs.getLast().peer()),
                     limit);
         } catch (OperatorException exhausted) {
             return new CheckResult(
-                    "ports", CheckStatus.BAD, exhausted.problem(), limit, exhausted.remedy());
+                    "ports", CheckStatus.FAILED, exhausted.problem(), limit, exhausted.remedy());
         }
     }
 
@@ -74,13 +75,13 @@ public record Doctor(
                 : new CheckResult(
                         "open files",
                         CheckStatus.WARNING,
-                        "not told by " + PROCESS_LIMITS,
+                        "not listed in " + PROCESS_LIMITS,
                         "",
-                        "ulimit -n shows it");
+                        "ulimit -n  # shows the limit");
     }
 
     private boolean present(String program) {
-        return Arrays.stream(path.split(":", -1))
+        return Arrays.stream(app.variables().getOrDefault("PATH", "").split(":", -1))
                 .filter(directory -> !directory.isEmpty())
                 .anyMatch(directory -> Files.isExecutable(Path.of(directory, program)));
     }

@@ -6,29 +6,33 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.io.IOException;
 
-/// Whether the etcd of new clusters is here. Nothing is fetched.
+/// Checks that the default etcd version is installed and unmodified. Downloads nothing.
 final class EtcdCheck {
     private EtcdCheck() {}
 
     static CheckResult run(EtcdReleases releases) throws IOException, InterruptedException {
         var version = EtcdVersion.DEFAULT;
         var check = "etcd";
-        var limit = version + " here";
+        var limit = version + " installed";
         var remedy = "quorate etcd install " + version;
         try {
             var found = releases.find(version);
             if (found.isEmpty()) {
                 return new CheckResult(
-                        check, CheckStatus.WARNING, "not here; fetched when needed", limit, remedy);
+                        check,
+                        CheckStatus.WARNING,
+                        "not installed; downloaded on first use",
+                        limit,
+                        remedy);
             }
             found.get().verify();
-            return CheckResult.good(
+            return CheckResult.ok(
                     check,
                     "%s: %s".formatted(found.get().origin().label(), found.get().directory()),
                     limit);
         } catch (OperatorException unusable) {
             return new CheckResult(
-                    check, CheckStatus.BAD, unusable.problem(), limit, unusable.remedy());
+                    check, CheckStatus.FAILED, unusable.problem(), limit, unusable.remedy());
         }
     }
 }

@@ -11,20 +11,20 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 
-/// How long a disk takes until a small write is safe, which every write to etcd waits for.
+/// The time that a disk takes to make a small write durable. Every etcd write waits for this.
 record FsyncLatency(Duration median, Duration p99) {
     private static final int WRITES = 50;
 
-    /// About what a small put adds to etcd's log.
+    /// The approximate size that a small put adds to the WAL.
     private static final int WRITE_BYTES = 2048;
 
-    /// Appends and syncs as etcd does with its log, to a file that is deleted afterwards.
+    /// Appends and syncs as etcd does with its WAL, then deletes the file.
     ///
-    /// @param file does not exist yet
+    /// @param file a path that does not exist
     static FsyncLatency measure(Path file) throws IOException {
         var nanos = new long[WRITES];
         try (var log = FileChannel.open(file, CREATE_NEW, WRITE, DELETE_ON_CLOSE)) {
-            // etcd's log is allocated ahead, so that a sync need not write the file's size.
+            // etcd preallocates its WAL, so a sync does not have to update the file size.
             log.write(ByteBuffer.allocate(WRITES * WRITE_BYTES));
             log.force(true);
             log.position(0);
@@ -38,7 +38,7 @@ record FsyncLatency(Duration median, Duration p99) {
         return of(nanos);
     }
 
-    /// @param nanos of each write, at least one
+    /// Computes the percentiles of at least one sample.
     static FsyncLatency of(long[] nanos) {
         var sorted = nanos.clone();
         Arrays.sort(sorted);

@@ -12,17 +12,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/// Whether members can run on the hosts of a specification, as only this machine can tell.
+/// Checks the hosts of a spec against this machine's addresses and file systems.
 ///
-/// @param file the specification, as the person named it
-/// @param fileSystem the type of the one under a directory; empty where that is not told
+/// @param file the spec file as the user named it
+/// @param fileSystem returns the file system type of a directory, or an empty string if it is
+///   unknown
 public record HostsCheck(Path file, Function<Path, String> fileSystem) {
     public HostsCheck(Path file) {
         this(file, HostsCheck::typeUnder);
     }
 
-    /// @param known hosts that are not looked at: what is away for a while must not keep a living
-    ///   cluster from being changed
+    /// Returns the problems of the hosts.
+    ///
+    /// @param known hosts that the cluster already has. They are skipped, so that a temporary
+    ///   outage of one host does not block changes to a running cluster.
     public List<SpecProblem> problems(List<HostSpec> hosts, List<HostSpec> known) {
         var problems = new ArrayList<SpecProblem>();
         for (var i = 0; i < hosts.size(); i++) {
@@ -35,8 +38,8 @@ public record HostsCheck(Path file, Function<Path, String> fileSystem) {
                         problem(
                                 i,
                                 "address",
-                                host.address() + " is no address of this machine",
-                                "write one that it has: ip -brief address lists them"));
+                                host.address() + " is not an address of this machine",
+                                "use an address that 'ip -brief address' lists"));
             }
             var type = fileSystem.apply(host.dataDir());
             if (Thresholds.overNetwork(type)) {
@@ -44,9 +47,9 @@ public record HostsCheck(Path file, Function<Path, String> fileSystem) {
                         problem(
                                 i,
                                 "dataDir",
-                                "%s lies on %s, which is over a network"
+                                "%s is on a network file system (%s)"
                                         .formatted(host.dataDir(), type),
-                                "write a directory on a disk of this machine"));
+                                "use a directory on a local disk"));
             }
         }
         return problems;
@@ -60,7 +63,7 @@ public record HostsCheck(Path file, Function<Path, String> fileSystem) {
     private static boolean canListen(String address) {
         try (var _ = new ServerSocket(0, 1, InetAddress.getByName(address))) {
             return true;
-        } catch (IOException noneOfOurs) {
+        } catch (IOException _) {
             return false;
         }
     }
@@ -68,7 +71,7 @@ public record HostsCheck(Path file, Function<Path, String> fileSystem) {
     private static String typeUnder(Path directory) {
         try {
             return Files.getFileStore(StateDirectoryCheck.nearest(directory)).type();
-        } catch (IOException untold) {
+        } catch (IOException _) {
             return "";
         }
     }

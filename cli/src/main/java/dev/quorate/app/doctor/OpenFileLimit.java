@@ -4,13 +4,13 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
 
-/// The limit of open files in the kernel's list of a process's limits.
+/// Parses the open file limit from `/proc/PID/limits`.
 final class OpenFileLimit {
     private static final Pattern LINE = Pattern.compile("Max open files\\s+(\\d+|unlimited)\\s.*");
 
     private OpenFileLimit() {}
 
-    /// The soft limit; empty when the list does not have it.
+    /// Returns the soft limit, or empty if it is not listed.
     static OptionalLong in(List<String> limits) {
         return limits.stream()
                 .map(LINE::matcher)

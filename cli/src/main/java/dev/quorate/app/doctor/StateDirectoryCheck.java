@@ -10,84 +10,87 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/// The home and the disk under it. What does not exist yet is not created: then the directory above
-/// it stands for it.
+/// Checks the state directory and its disk. If the directory does not exist, checks its nearest
+/// existing parent instead of creating it.
 final class StateDirectoryCheck {
     private static final String OWNER_ONLY = "rwx------";
 
-    private final Path home;
+    private final Path stateRoot;
     private final InstantSource clock;
 
-    StateDirectoryCheck(Path home, InstantSource clock) {
-        this.home = home;
+    StateDirectoryCheck(Path stateRoot, InstantSource clock) {
+        this.stateRoot = stateRoot;
         this.clock = clock;
     }
 
     List<CheckResult> run() throws IOException {
-        var place = nearest(home);
-        var findings = new ArrayList<CheckResult>();
-        var writable = writable(place);
-        findings.add(writable);
-        var store = Files.getFileStore(place);
-        findings.add(Thresholds.space(store.getUsableSpace()));
-        findings.add(Thresholds.fileSystem(store.type()));
-        if (writable.verdict() != CheckStatus.BAD) {
-            findings.addAll(written(place));
+        var existing = nearest(stateRoot);
+        var results = new ArrayList<CheckResult>();
+        var writable = writable(existing);
+        results.add(writable);
+        var store = Files.getFileStore(existing);
+        results.add(Thresholds.space(store.getUsableSpace()));
+        results.add(Thresholds.fileSystem(store.type()));
+        if (writable.verdict() != CheckStatus.FAILED) {
+            results.addAll(writeChecks(existing));
         }
-        return findings;
+        return results;
     }
 
-    private List<CheckResult> written(Path place) {
+    private List<CheckResult> writeChecks(Path existing) {
         try {
             return List.of(
-                    Thresholds.sync(FsyncLatency.measure(probe(place))),
-                    Thresholds.clock(clock.instant(), skew(place)));
+                    Thresholds.sync(FsyncLatency.measure(probe(existing))),
+                    Thresholds.clock(clock.instant(), skew(existing)));
         } catch (IOException refused) {
             return List.of(
                     new CheckResult(
-                            "disk sync",
-                            CheckStatus.BAD,
+                            "fsync latency",
+                            CheckStatus.FAILED,
                             String.valueOf(refused.getMessage()),
-                            "can be written",
-                            "see to that disk, or move QUORATE_HOME"));
+                            "writable",
+                            "check the disk, or move QUORATE_HOME"));
         }
     }
 
-    /// The directory itself, or the first above it that exists.
+    /// Returns the directory or its nearest existing parent.
     static Path nearest(Path directory) {
-        var place = directory;
-        while (!Files.exists(place) && place.getParent() != null) {
-            place = place.getParent();
+        var existing = directory;
+        while (!Files.exists(existing) && existing.getParent() != null) {
+            existing = existing.getParent();
         }
-        return place;
+        return existing;
     }
 
-    private CheckResult writable(Path place) throws IOException {
+    private CheckResult writable(Path existing) throws IOException {
         var limit = "writable, mode 0700";
-        if (!Files.isDirectory(place) || !Files.isWritable(place)) {
+        if (!Files.isDirectory(existing) || !Files.isWritable(existing)) {
             return new CheckResult(
-                    "home",
-                    CheckStatus.BAD,
-                    place + (Files.isDirectory(place) ? ": not writable" : ": no directory"),
+                    "state directory",
+                    CheckStatus.FAILED,
+                    existing
+                            + (Files.isDirectory(existing)
+                                    ? ": not writable"
+                                    : ": not a directory"),
                     limit,
-                    "set QUORATE_HOME to a directory of yours");
+                    "set QUORATE_HOME to a directory you own");
         }
-        if (!place.equals(home)) {
-            return CheckResult.good("home", home + ": made when first used", limit);
+        if (!existing.equals(stateRoot)) {
+            return CheckResult.ok("state directory", stateRoot + ": created on first use", limit);
         }
-        var mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(home));
+        var mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(stateRoot));
         return mode.equals(OWNER_ONLY)
-                ? CheckResult.good("home", home.toString(), limit)
+                ? CheckResult.ok("state directory", stateRoot.toString(), limit)
                 : new CheckResult(
-                        "home",
+                        "state directory",
                         CheckStatus.WARNING,
-                        home + ": " + mode,
+                        stateRoot + ": " + mode,
                         limit,
-                        "chmod 700 " + home);
+                        "chmod 700 " + stateRoot);
     }
 
-    private Duration skew(Path place) throws IOException {
-        var file = probe(place);
+    private Duration skew(Path existing) throws IOException {
+        var file = probe(existing);
         try {
             Files.createFile(file);
             return Duration.between(clock.instant(), Files.getLastModifiedTime(file).toInstant());
@@ -96,7 +99,7 @@ final class StateDirectoryCheck {
         }
     }
 
-    private static Path probe(Path place) {
-        return place.resolve(".quorate-doctor-" + UUID.randomUUID());
+    private static Path probe(Path existing) {
+        return existing.resolve(".quorate-doctor-" + UUID.randomUUID());
     }
 }

@@ -4,10 +4,11 @@ import dev.quorate.cli.command.CommandGroup;
 
 import picocli.CommandLine.Command;
 
+/// Groups the commands that manage etcd binaries.
 @Command(
         name = "etcd",
-        description = "The binaries of etcd on this machine.",
-        footerHeading = "%nExample:%n",
-        footer = "  quorate etcd list",
+        description = "List and install etcd binaries",
+        footerHeading = "%nExamples:%n",
+        footer = {"  quorate etcd list", "  quorate etcd install 3.6.16"},
         mixinStandardHelpOptions = true)
 public final class EtcdCommand extends CommandGroup {}

@@ -1,12 +1,9 @@
 package dev.quorate.cli.admin;
 
-import dev.quorate.app.InstallProgress;
+import dev.quorate.app.EtcdReleaseService;
 import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.output.Document;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.jspecify.annotations.Nullable;
@@ -19,32 +16,36 @@ import picocli.CommandLine.Parameters;
 import java.io.IOException;
 import java.nio.file.Path;
 
+/// Installs an etcd release into the cache.
 @Command(
         name = "install",
         description = {
-            "Put a release of etcd into the cache ahead of time.",
-            "Without --from it is fetched: the official archive, else built from Go modules, else"
-                    + " unpacked from Debian's packages. With --from nothing is fetched."
+            "Install an etcd release into the cache",
+            "Quorate tries the official release archive, then a build from Go modules, then"
+                    + " Debian's packages. Commands that need a missing release install it"
+                    + " automatically. Use --from on machines without network access."
         },
         footer = {
             "  quorate etcd install 3.6.16",
             "  quorate etcd install 3.6.16 --from etcd-v3.6.16-linux-amd64.tar.gz"
         })
 public final class EtcdInstallCommand extends BaseCommand {
-    @Parameters(paramLabel = "VERSION", description = "Three numbers, such as 3.6.16.")
+    @Parameters(paramLabel = "VERSION", description = "etcd version, such as 3.6.16.")
     private String version = "";
 
     @Option(
             names = "--from",
             paramLabel = "FILE|DIR",
-            description = "The release archive, or a directory with its binaries.")
+            description =
+                    "Import a release archive or a directory of binaries instead of downloading.")
     private @Nullable Path from;
 
     @Option(
             names = "--sha256",
             paramLabel = "HEX",
             description =
-                    "With --from: what the archive's SHA-256, or that of etcd in DIR, must be.")
+                    "Expected SHA-256 of the archive, or of the etcd binary in DIR. Requires"
+                            + " --from.")
     private @Nullable String sha256;
 
     @Mixin private OutputOptions output;
@@ -52,32 +53,23 @@ public final class EtcdInstallCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        var wanted = version();
+        var parsed = version();
         if (sha256 != null && from == null) {
-            throw usageError("--sha256 goes with --from: what is fetched is checked by itself");
+            throw usageError("--sha256 requires --from; downloads are verified automatically");
         }
-        var binaries = install(wanted, terminal);
-        if (output.format.document()) {
-            terminal.data(document(binaries), output.format);
-        } else {
-            terminal.data(
-                    "etcd %s (%s: %s) is in %s"
-                            .formatted(
-                                    binaries.version(),
-                                    binaries.origin().label(),
-                                    binaries.detail(),
-                                    binaries.directory()));
-        }
+        var installed = new EtcdReleaseService(app()).install(parsed, from, sha256, terminal);
+        terminal.print(
+                installed,
+                output.format,
+                _ ->
+                        terminal.data(
+                                "Installed etcd %s (%s: %s) in %s"
+                                        .formatted(
+                                                installed.version(),
+                                                installed.source(),
+                                                installed.detail(),
+                                                installed.directory())));
         return ExitCode.DONE;
-    }
-
-    private EtcdBinaries install(EtcdVersion wanted, Terminal terminal)
-            throws IOException, InterruptedException {
-        try (var progress = new InstallProgress(wanted, terminal)) {
-            return from == null
-                    ? app().releases().install(wanted, progress)
-                    : app().releases().importFrom(wanted, from, sha256, progress);
-        }
     }
 
     private EtcdVersion version() {
@@ -86,17 +78,5 @@ public final class EtcdInstallCommand extends BaseCommand {
         } catch (IllegalArgumentException malformed) {
             throw usageError("VERSION: " + malformed.getMessage());
         }
-    }
-
-    private static Document document(EtcdBinaries binaries) {
-        var digests = new Document();
-        binaries.digests()
-                .forEach((binary, digest) -> digests.with(binary.fileName(), digest.toString()));
-        return new Document()
-                .with("version", binaries.version().toString())
-                .with("source", binaries.origin().label())
-                .with("detail", binaries.detail())
-                .with("directory", binaries.directory().toString())
-                .with("sha256", digests);
     }
 }

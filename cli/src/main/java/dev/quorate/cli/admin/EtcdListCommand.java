@@ -1,29 +1,34 @@
 package dev.quorate.cli.admin;
 
+import dev.quorate.app.EtcdReleaseService;
+import dev.quorate.app.EtcdReleaseService.Release;
+import dev.quorate.app.ResultJson;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.output.Document;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
 import dev.quorate.cli.output.Table;
-import dev.quorate.manager.release.InstalledRelease;
 import dev.quorate.manager.release.InstalledRelease.Pinned;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Locale;
 
+/// Lists the etcd releases on this machine.
 @Command(
         name = "list",
         aliases = "ls",
         description = {
-            "List the releases of etcd on this machine, in the order in which they are looked for.",
-            "PINNED says whether the binary is the one that was first used: a changed one is never"
-                    + " started. Exit code 3 when one has changed."
+            "List the etcd releases on this machine",
+            "Releases are listed in search order. Quorate pins the SHA-256 of a binary on first"
+                + " use, and refuses to start a binary that has changed since. Exits with 3 if a"
+                + " binary has changed."
         },
-        footer = "  quorate etcd list -o wide")
+        footer = {"  quorate etcd list", "  quorate etcd list -o wide"})
 public final class EtcdListCommand extends BaseCommand {
     private static final int DIGEST_DIGITS = 12;
 
@@ -32,57 +37,36 @@ public final class EtcdListCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        var releases = app().releases().list();
-        if (output.format.document()) {
-            terminal.data(
-                    Document.items(releases.stream().map(EtcdListCommand::document).toList()),
-                    output.format);
-        } else {
-            var table = new Table("VERSION", "SOURCE", "PINNED", "SHA256", "DIRECTORY");
-            releases.forEach(release ->
-                    table.row(
-                            release.version().toString(),
-                            release.origin().label(),
-                            label(release.pinned()),
-                            digest(release),
-                            release.directory().toString()));
-            terminal.data(table);
-        }
+        var releases = new EtcdReleaseService(app()).list();
+        terminal.print(new ResultJson.Items<>(releases), output.format, _ -> printText(releases));
         if (releases.isEmpty()) {
-            terminal.note("next:  quorate etcd install VERSION; a new cluster does it by itself");
+            terminal.next(
+                    "quorate etcd install %s  # optional: 'cluster create' installs etcd automatically"
+                            .formatted(EtcdVersion.DEFAULT));
         }
         var changed =
                 releases.stream().filter(release -> release.pinned() == Pinned.CHANGED).toList();
-        changed.forEach(release -> terminal.note(warning(release)));
+        for (var release : changed) {
+            terminal.note(
+                    "warning: etcd %s in %s has changed since its first use and will not be started"
+                            .formatted(release.version(), release.directory()));
+            terminal.next(
+                    "quorate etcd install %s --from %s  # if the change is intended"
+                            .formatted(release.version(), release.directory()));
+        }
         return changed.isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
     }
 
-    private String digest(InstalledRelease release) {
-        var whole = release.digest().toString();
-        return output.format == Format.WIDE ? whole : whole.substring(0, DIGEST_DIGITS);
-    }
-
-    private static String warning(InstalledRelease release) {
-        return ("warning: etcd %s in %s is no longer the binary that was first used, and is not"
-                        + " started; if that is as it should be: quorate etcd install %s --from %s")
-                .formatted(
-                        release.version(),
-                        release.directory(),
-                        release.version(),
-                        release.directory());
-    }
-
-    private static String label(Pinned pinned) {
-        return pinned.name().toLowerCase(Locale.ROOT).replace('_', ' ');
-    }
-
-    private static Document document(InstalledRelease release) {
-        return new Document()
-                .with("version", release.version().toString())
-                .with("source", release.origin().label())
-                .with("detail", release.detail())
-                .with("directory", release.directory().toString())
-                .with("sha256", release.digest().toString())
-                .with("pinned", release.pinned().name());
+    private void printText(List<Release> releases) {
+        var table = new Table("VERSION", "SOURCE", "PINNED", "SHA256", "DIRECTORY");
+        for (var release : releases) {
+            var pinned = release.pinned().name().toLowerCase(Locale.ROOT).replace('_', ' ');
+            var digest =
+                    output.format == Format.WIDE
+                            ? release.sha256()
+                            : release.sha256().substring(0, DIGEST_DIGITS);
+            table.row(release.version(), release.source(), pinned, digest, release.directory());
+        }
+        terminal().data(table, "No etcd releases found.");
     }
 }

@@ -13,15 +13,22 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
+/// Runs etcdctl against a cluster.
 @Command(
         name = "etcdctl",
         description = {
-            "Run the etcdctl of a cluster's version with its addresses and certificates.",
-            "Its exit code is passed on."
+            "Run etcdctl with a cluster's endpoints and certificates",
+            "Uses the etcdctl of the cluster's etcd version, and exits with etcdctl's exit code."
         },
-        footer = "  quorate etcdctl -c dev -- endpoint status -w table")
+        footer = {
+            "  quorate etcdctl -c prod -- endpoint status -w table",
+            "  quorate etcdctl -c prod -- get /config --prefix"
+        })
 public final class EtcdctlCommand extends BaseCommand {
-    @Parameters(paramLabel = "ARGS", arity = "0..*", description = "What etcdctl is given.")
+    @Parameters(
+            paramLabel = "ARGS",
+            arity = "0..*",
+            description = "Arguments for etcdctl. Put -- before them.")
     private List<String> arguments = List.of();
 
     @Mixin private ClusterOption option;

@@ -4,10 +4,14 @@ import dev.quorate.cli.command.CommandGroup;
 
 import picocli.CommandLine.Command;
 
+/// Groups the certificate commands.
 @Command(
         name = "certs",
-        description = "Look at certificates, renew them, issue further ones.",
-        footerHeading = "%nExample:%n",
-        footer = "  quorate certs status -c dev",
+        description = "Inspect, renew and issue TLS certificates",
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  quorate certs status -c prod",
+            "  quorate certs issue app -c prod --out /etc/app/etcd"
+        },
         mixinStandardHelpOptions = true)
 public final class CertsCommand extends CommandGroup {}

@@ -1,21 +1,18 @@
 package dev.quorate.cli.certs;
 
+import dev.quorate.Text;
 import dev.quorate.app.certs.CertificateInfo;
+import dev.quorate.app.certs.CertificateInfo.Problem;
+import dev.quorate.app.certs.CertificateService;
 import dev.quorate.app.certs.ServedCertificate;
-import dev.quorate.app.certs.TlsEndpoint;
-import dev.quorate.certs.CertificateStatus;
-import dev.quorate.certs.CertificateStatus.Unusable;
 import dev.quorate.certs.CertificateStatus.Usable;
-import dev.quorate.certs.HandshakeResult;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.DurationOption;
 import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.output.Document;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
 import dev.quorate.cli.output.Table;
-import dev.quorate.manager.control.Cluster;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -23,106 +20,94 @@ import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
+import java.util.Locale;
 
+/// Lists the certificates of a cluster and reports their problems.
 @Command(
         name = "status",
         description = {
-            "Show the certificates of a cluster: when they end, and what its members really serve.",
-            "Exit code 0 good; 3 when one is due, when another than the one on disk is served, or"
-                    + " when a member does not answer; 4 when one has expired or cannot be used."
+            "Show certificate expiry and check that members serve the current certificates",
+            "SERVED is the result of a TLS handshake with the member: current, untrusted,"
+                    + " unreachable, or the serial of a different certificate.",
+            "Exits with 3 if a certificate is due for renewal, a member serves a different"
+                    + " certificate, or a member is unreachable. Exits with 4 if a certificate is"
+                    + " expired, unusable or untrusted."
         },
-        footer = "  quorate certs status -c dev")
+        footer = {"  quorate certs status -c prod", "  quorate certs status -c prod -o json"})
 public final class CertsStatusCommand extends BaseCommand {
+    private static final int SERIAL_DIGITS = 16;
+
     @Option(
             names = "--deadline",
             paramLabel = "DURATION",
             converter = DurationOption.class,
-            description = "How long one handshake may take (default: 2s).")
+            description = "Timeout for each TLS handshake (default: 2s).")
     private Duration deadline = Duration.ofSeconds(2);
 
     @Mixin private ClusterOption option;
     @Mixin private OutputOptions output;
 
-    /// Hosts that do not tell whose certificates they have, each in a sentence.
-    private final List<String> leftOut = new ArrayList<>();
-
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
         try (var cluster = app().open(option.name)) {
-            var rows = rows(cluster);
-            if (output.format.document()) {
-                terminal.data(
-                        Document.items(rows.stream().map(CertificateInfo::document).toList()),
-                        output.format);
+            var report = new CertificateService(app()).status(cluster, deadline);
+            terminal.print(report, output.format, this::printText);
+            var problems =
+                    report.items().stream()
+                            .flatMap(item -> item.problems(cluster.name()).stream())
+                            .toList();
+            problems.forEach(problem ->
+                    terminal.note(
+                            (problem.critical() ? "error: " : "warning: ") + problem.message()));
+            report.skippedHosts().forEach(warning -> terminal.note("warning: " + warning));
+            problems.stream()
+                    .map(Problem::remedy)
+                    .filter(remedy -> !remedy.isEmpty())
+                    .distinct()
+                    .forEach(terminal::next);
+            if (problems.stream().anyMatch(Problem::critical)) {
+                return ExitCode.CRITICAL;
+            }
+            return problems.isEmpty() && report.skippedHosts().isEmpty()
+                    ? ExitCode.DONE
+                    : ExitCode.WARNINGS;
+        }
+    }
+
+    private void printText(CertificateService.Report report) {
+        var table = new Table("KIND", "OWNER", "SERIAL", "EXPIRES", "REMAINING", "SERVED");
+        for (var item : report.items()) {
+            var kind = item.status().kind().name().toLowerCase(Locale.ROOT);
+            var served = item.served().map(this::served).orElse("");
+            if (item.status() instanceof Usable usable) {
+                var remaining =
+                        CertificateInfo.expired(usable) ? "expired" : Text.age(usable.remaining());
+                table.row(
+                        kind,
+                        usable.owner(),
+                        serial(usable.serial()),
+                        Text.time(usable.notAfter()),
+                        remaining,
+                        served);
             } else {
-                var table = new Table("KIND", "OWNER", "SERIAL", "NOT AFTER", "LEFT", "SERVED");
-                rows.forEach(row -> table.row(row.cells(output.format == Format.WIDE)));
-                terminal.data(table);
+                table.row(kind, item.status().owner(), "unusable", "", "", served);
             }
-            rows.stream()
-                    .flatMap(row -> row.problems(cluster.name()).stream())
-                    .forEach(terminal::note);
-            leftOut.forEach(sentence -> terminal.note("warning: " + sentence));
-            return Math.max(
-                    leftOut.isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS,
-                    rows.stream().mapToInt(CertificateInfo::exitCode).max().orElse(ExitCode.DONE));
         }
+        terminal().data(table);
     }
 
-    private List<CertificateInfo> rows(Cluster cluster) throws IOException, InterruptedException {
-        var answers = answers(cluster);
-        var rows = new ArrayList<CertificateInfo>();
-        for (var status : CertificateStatus.of(cluster.pki(), app().clock().instant())) {
-            var listener =
-                    answers.keySet().stream()
-                            .filter(one -> one.kind() == status.kind())
-                            .filter(one -> one.member().equals(status.owner()))
-                            .findFirst();
-            rows.add(
-                    new CertificateInfo(
-                            status,
-                            listener.map(answers::get)
-                                    .map(handshake ->
-                                            ServedCertificate.of(handshake, serial(status)))));
-        }
-        return rows;
-    }
-
-    /// All at once: a silent one costs its own deadline, not everybody's.
-    private Map<TlsEndpoint, HandshakeResult> answers(Cluster cluster)
-            throws IOException, InterruptedException {
-        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            var pending = new LinkedHashMap<TlsEndpoint, Future<HandshakeResult>>();
-            for (var listener : TlsEndpoint.of(cluster, leftOut::add)) {
-                var prober = listener.prober(cluster.pki());
-                pending.put(
-                        listener,
-                        threads.submit(() ->
-                                prober.probe(
-                                        listener.host().address(), listener.port(), deadline)));
-            }
-            var answers = new LinkedHashMap<TlsEndpoint, HandshakeResult>();
-            for (var each : pending.entrySet()) {
-                answers.put(each.getKey(), each.getValue().get());
-            }
-            return answers;
-        } catch (ExecutionException broken) {
-            throw new IllegalStateException("a handshake ended unexpectedly", broken);
-        }
-    }
-
-    private static String serial(CertificateStatus status) {
-        return switch (status) {
-            case Usable usable -> usable.serial();
-            case Unusable _ -> "";
+    private String served(ServedCertificate served) {
+        var serial = served.serial();
+        return switch (served.match()) {
+            case SAME -> "current";
+            case OTHER -> serial == null ? "other" : serial(serial);
+            case UNTRUSTED -> "untrusted";
+            case UNREACHABLE -> "unreachable";
         };
+    }
+
+    private String serial(String serial) {
+        return output.format == Format.WIDE ? serial : serial.substring(0, SERIAL_DIGITS);
     }
 }

@@ -4,7 +4,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/// A noun: it only carries its verbs, and alone it is a usage error.
+/// A command that only groups subcommands. Running it without a subcommand is a usage error.
 public abstract class CommandGroup implements Runnable {
     @Spec private CommandSpec spec;
 

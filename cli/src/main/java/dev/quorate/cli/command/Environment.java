@@ -10,10 +10,10 @@ import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
 
-/// The world around a command: variables, terminal, clock. Tests give their own.
+/// The environment variables, input and clock of a command. Tests supply their own.
 ///
-/// @param terminal whether a person can be asked
-/// @param input where answers come from
+/// @param terminal whether the command runs on an interactive terminal
+/// @param input the source of answers to prompts
 public record Environment(
         Map<String, String> variables,
         boolean terminal,

@@ -4,38 +4,39 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/// Tells a person what is under way once it takes long; to be closed when it is over.
+/// Prints the description of a task if the task is still running after two seconds. Close it when
+/// the task ends.
 public final class SlowTaskNotice implements AutoCloseable {
-    private static final Duration LONG = Duration.ofSeconds(2);
+    private static final Duration DELAY = Duration.ofSeconds(2);
 
-    private final CountDownLatch over = new CountDownLatch(1);
+    private final CountDownLatch finished = new CountDownLatch(1);
 
     private SlowTaskNotice() {}
 
-    public static SlowTaskNotice of(Terminal terminal, String what) {
-        return of(terminal, what, LONG);
+    public static SlowTaskNotice of(Terminal terminal, String description) {
+        return of(terminal, description, DELAY);
     }
 
-    static SlowTaskNotice of(Terminal terminal, String what, Duration patience) {
-        var begun = new SlowTaskNotice();
+    static SlowTaskNotice of(Terminal terminal, String description, Duration delay) {
+        var notice = new SlowTaskNotice();
         Thread.ofVirtual()
-                .name("under-way")
-                .start(() -> begun.tellUnlessOver(terminal, what, patience));
-        return begun;
+                .name("slow-task-notice")
+                .start(() -> notice.printUnlessFinished(terminal, description, delay));
+        return notice;
     }
 
-    private void tellUnlessOver(Terminal terminal, String what, Duration patience) {
+    private void printUnlessFinished(Terminal terminal, String description, Duration delay) {
         try {
-            if (!over.await(patience.toMillis(), TimeUnit.MILLISECONDS)) {
-                terminal.note("  … " + what);
+            if (!finished.await(delay.toMillis(), TimeUnit.MILLISECONDS)) {
+                terminal.note("  … " + description);
             }
-        } catch (InterruptedException told) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }
 
     @Override
     public void close() {
-        over.countDown();
+        finished.countDown();
     }
 }

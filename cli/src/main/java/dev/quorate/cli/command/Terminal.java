@@ -24,9 +24,10 @@ import java.io.PrintWriter;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/// Where a command prints and asks: data on standard output, everything else on standard error.
+/// Prints a command's output and prompts for confirmation. Results go to standard output, and
+/// everything else to standard error.
 public final class Terminal implements ProgressListener {
-    private static final int LOOK_EVERY = 500;
+    private static final int READER_CHECK_INTERVAL = 500;
 
     private final CommandLine commandLine;
     private final PrintWriter out;
@@ -40,7 +41,7 @@ public final class Terminal implements ProgressListener {
         this.environment = environment;
     }
 
-    /// What stands behind `quorate`, to be typed again.
+    /// Returns the command's arguments, quoted so that they can be run again.
     public String typed() {
         return commandLine.getParseResult().originalArgs().stream()
                 .map(ShellText::quoted)
@@ -80,29 +81,29 @@ public final class Terminal implements ProgressListener {
         }
     }
 
-    /// For more items than should be held at once.
+    /// Starts a JSON or YAML list that may be too large to keep in memory.
     public DocumentStream items(Format format) {
         return new DocumentStream(out, format);
     }
 
-    /// For more rows than should be held at once.
+    /// Starts a table that may be too large to keep in memory.
     public RowStream rows(String... headings) {
         return new RowStream(out, headings);
     }
 
-    /// Nobody takes the output any more, as behind `head`.
+    /// Signals that the reader closed standard output, as `head` does.
     public static final class Unread extends RuntimeException {
         Unread() {
-            super("nobody takes the output any more");
+            super("standard output was closed");
         }
     }
 
-    /// To be called by whoever prints while it searches: to go on would be for nobody.
+    /// Stops a long search if standard output was closed.
     ///
-    /// @param printed so many so far; it is not looked each time
-    /// @throws Unread when nobody takes them any more
+    /// @param printed the number of items printed so far; the check runs only periodically
+    /// @throws Unread if standard output was closed
     public void requireReader(long printed) {
-        if (printed % LOOK_EVERY == 0 && out.checkError()) {
+        if (printed % READER_CHECK_INTERVAL == 0 && out.checkError()) {
             throw new Unread();
         }
     }
@@ -112,6 +113,11 @@ public final class Terminal implements ProgressListener {
     public void note(String line) {
         err.println(line);
         err.flush();
+    }
+
+    /// Prints a remedy, which may have several lines, on standard error.
+    public void next(String remedy) {
+        note("next:  " + remedy.replace("\n", "\n       "));
     }
 
     @Override
@@ -125,13 +131,13 @@ public final class Terminal implements ProgressListener {
     }
 
     @Override
-    public Scope interruptible(String left) {
+    public Scope interruptible(String state) {
         var again = typed();
         return ShutdownHook.of(() -> {
             if (environment.terminal()) {
                 note("");
                 note("error: interrupted");
-                note("       " + left);
+                note("       " + state);
                 note("next:  quorate " + again);
             }
         });
@@ -142,10 +148,10 @@ public final class Terminal implements ProgressListener {
         return new Progress(err, environment.terminal());
     }
 
-    /// Asks before a change.
+    /// Asks for confirmation of a change.
     ///
-    /// @param question ends without a question mark
-    /// @throws OperatorException [Failure#UNCONFIRMED] when nobody can be asked, or the answer is
+    /// @param question the prompt, without a question mark
+    /// @throws OperatorException [Failure#UNCONFIRMED] if prompting is impossible or the answer is
     ///   no
     public void confirm(ChangeOptions options, String question) throws IOException {
         if (options.yes) {
@@ -153,19 +159,18 @@ public final class Terminal implements ProgressListener {
         }
         if (options.noInput || !environment.terminal()) {
             throw unconfirmed(
-                    "this needs a yes, and nobody can be asked here; --dry-run only shows what it"
-                            + " would do",
+                    "confirmation required, but the session is not interactive",
                     "quorate %s --yes".formatted(typed()));
         }
         var answer = ask(question + "? [y/N] ");
         if (answer == null || !answer.strip().matches("(?i)y(es)?")) {
-            throw unconfirmed("declined", "nothing more to do");
+            throw unconfirmed("canceled", "run the same command again to retry");
         }
     }
 
-    /// Asks for a name to be typed before something that destroys.
+    /// Asks the user to type the cluster name before a destructive change.
     ///
-    /// @param given what `--confirm` said
+    /// @param given the value of `--confirm`, or null
     public void confirmByName(
             ChangeOptions options, @Nullable String given, String name, String consequence)
             throws IOException {
@@ -174,18 +179,18 @@ public final class Terminal implements ProgressListener {
         }
         if (given != null) {
             throw unconfirmed(
-                    "--confirm '%s' is not the name '%s'".formatted(given, name),
-                    "type the name of the cluster that you mean: --confirm " + name);
+                    "--confirm '%s' does not match the cluster name '%s'".formatted(given, name),
+                    "check that this is the right cluster, then use --confirm " + name);
         }
         note(consequence);
         if (options.noInput || !environment.terminal()) {
             throw unconfirmed(
-                    "this needs the name to be confirmed, and nobody can be asked here",
+                    "confirmation by name required, but the session is not interactive",
                     "quorate %s --confirm %s".formatted(typed(), name));
         }
-        var answer = ask("Type the name of the cluster to go on: ");
+        var answer = ask("Type the cluster name to confirm: ");
         if (answer == null || !answer.strip().equals(name)) {
-            throw unconfirmed("declined", "nothing more to do");
+            throw unconfirmed("canceled", "run the same command again to retry");
         }
     }
 

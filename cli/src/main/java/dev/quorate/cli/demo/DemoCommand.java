@@ -5,6 +5,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.EtcdVersionOption;
 import dev.quorate.cli.option.StoreOptions;
@@ -21,6 +22,7 @@ import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
 
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -34,6 +36,7 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
 
 @Command(
         name = "demo",
@@ -49,6 +52,12 @@ public final class DemoCommand extends BaseCommand {
 
     /// Not one of the writer's.
     private static final String NEEDED = "config/needed";
+
+    private final BiFunction<Environment, String[], CommandLine> commandLines;
+
+    public DemoCommand(BiFunction<Environment, String[], CommandLine> commandLines) {
+        this.commandLines = commandLines;
+    }
 
     @Option(names = "--keep", description = "Leave the restored cluster running.")
     private boolean keep;
@@ -70,7 +79,7 @@ public final class DemoCommand extends BaseCommand {
         if (lent.isPresent()) {
             lent.get().requireFree("demo");
         }
-        try (var stage = new DemoShell(app().variables(), terminal, keep, lent)) {
+        try (var stage = new DemoShell(commandLines, app().variables(), terminal, keep, lent)) {
             var acknowledged = firstLife(stage, terminal);
             restore(stage, terminal, acknowledged);
         }

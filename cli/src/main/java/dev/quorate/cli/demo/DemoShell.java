@@ -3,13 +3,14 @@ package dev.quorate.cli.demo;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.cli.Main;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.ShutdownHook;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.json.JsonFormat;
+
+import picocli.CommandLine;
 
 import tools.jackson.databind.JsonNode;
 
@@ -30,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 
 /// Where the demonstration plays: a home of its own, in which it types the commands that a person
 /// would type, and shows them.
@@ -37,6 +39,7 @@ final class DemoShell implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     private final Path home;
+    private final BiFunction<Environment, String[], CommandLine> commandLines;
     private final boolean keep;
     private final Optional<DemoStore> lent;
     private final Terminal terminal;
@@ -46,6 +49,7 @@ final class DemoShell implements AutoCloseable {
 
     /// @param lent where backups go instead of the home
     DemoShell(
+            BiFunction<Environment, String[], CommandLine> commandLines,
             Map<String, String> variables,
             Terminal terminal,
             boolean keep,
@@ -53,6 +57,7 @@ final class DemoShell implements AutoCloseable {
             throws IOException {
         this.home = Files.createTempDirectory("quorate-demo-");
         this.keep = keep;
+        this.commandLines = commandLines;
         this.lent = lent;
         this.terminal = terminal;
         this.variables = new HashMap<>(variables);
@@ -104,7 +109,8 @@ final class DemoShell implements AutoCloseable {
     private void execute(List<String> arguments, PrintWriter out) {
         var line = arguments.toArray(String[]::new);
         var exit =
-                Main.commandLine(environment(), line)
+                commandLines
+                        .apply(environment(), line)
                         .setOut(out)
                         .setErr(new PrintWriter(new Indented(terminal), true))
                         .execute(line);
@@ -142,7 +148,8 @@ final class DemoShell implements AutoCloseable {
             var destroy = new String[] {"cluster", "destroy", name, "--confirm", name};
             var said = new StringWriter();
             var exit =
-                    Main.commandLine(environment(), destroy)
+                    commandLines
+                            .apply(environment(), destroy)
                             .setOut(new PrintWriter(Writer.nullWriter()))
                             .setErr(new PrintWriter(said, true))
                             .execute(destroy);

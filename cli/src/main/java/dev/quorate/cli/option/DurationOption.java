@@ -7,7 +7,7 @@ import picocli.CommandLine.TypeConversionException;
 
 import java.time.Duration;
 
-/// A duration with its unit, as in a specification: `90s`, `10m`, `14d`.
+/// Parses a duration with a unit, in the same syntax as a spec: `90s`, `10m`, `14d`.
 public final class DurationOption implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {

@@ -8,13 +8,13 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.Locale;
 
-/// How a command prints.
+/// The `-o` option, which selects the output format.
 public final class OutputOptions {
     @Option(
             names = {"-o", "--output"},
             paramLabel = "FORMAT",
             completionCandidates = Formats.class,
-            description = "How to print: ${COMPLETION-CANDIDATES} (default: table).")
+            description = "Output format: ${COMPLETION-CANDIDATES} (default: table).")
     public Format format = Format.TABLE;
 
     static final class Formats implements Iterable<String> {

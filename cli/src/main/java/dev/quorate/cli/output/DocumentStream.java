@@ -2,8 +2,8 @@ package dev.quorate.cli.output;
 
 import java.io.PrintWriter;
 
-/// A document with a list of `items` that is printed while the items are found, so that its length
-/// does not matter. Nothing is printed before the first item or the end.
+/// Prints a JSON or YAML list one item at a time, so that it does not have to fit in memory. Prints
+/// nothing until the first item or the end.
 public final class DocumentStream {
     private final PrintWriter out;
     private final Format format;
@@ -11,7 +11,7 @@ public final class DocumentStream {
 
     public DocumentStream(PrintWriter out, Format format) {
         if (!format.document()) {
-            throw new IllegalArgumentException(format + " is no document");
+            throw new IllegalArgumentException(format + " is not JSON or YAML");
         }
         this.out = out;
         this.format = format;
@@ -28,14 +28,14 @@ public final class DocumentStream {
         items++;
     }
 
-    /// Whether anything of it is printed.
+    /// Returns whether any output has been printed.
     public boolean begun() {
         return items > 0;
     }
 
     /// Ends the document.
     ///
-    /// @param more a record whose fields follow the items
+    /// @param more a record whose fields are printed after the items
     public void end(Object more) {
         var fields = Documents.line(more);
         var none = fields.equals("{}");

@@ -1,16 +1,16 @@
 package dev.quorate.cli.output;
 
-/// Exit codes that are results, not failures; the failures are in [dev.quorate.Failure].
+/// Exit codes that report a result. The exit codes of failures are in [dev.quorate.Failure].
 public final class ExitCode {
     public static final int DONE = 0;
 
-    /// Done with warnings, or the cluster is degraded.
+    /// The command succeeded with warnings, or the cluster is degraded.
     public static final int WARNINGS = 3;
 
-    /// Members answered without a quorum.
+    /// A critical condition was found, such as lost quorum or an expired certificate.
     public static final int CRITICAL = 4;
 
-    /// Nobody took all of the output. Other programs end of it by a signal, with the same code.
+    /// The reader closed standard output. Programs killed by SIGPIPE exit with the same code.
     public static final int UNREAD = 141;
 
     private ExitCode() {}

@@ -1,13 +1,13 @@
 package dev.quorate.cli.output;
 
-/// How a command prints its data.
+/// The output formats of `-o`.
 public enum Format {
     TABLE,
     WIDE,
     JSON,
     YAML;
 
-    /// Whether the output is a document for programs.
+    /// Returns whether the format is machine-readable.
     public boolean document() {
         return this == JSON || this == YAML;
     }

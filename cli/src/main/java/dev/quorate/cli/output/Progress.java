@@ -7,8 +7,8 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
-/// Shows how far long work is, on standard error, once it has taken two seconds: a bar that redraws
-/// itself on a terminal, else a plain line every two seconds. Quick work shows nothing.
+/// Shows the progress of a transfer on standard error after it has run for two seconds. Draws a bar
+/// on a terminal, and otherwise prints a line every two seconds.
 public final class Progress implements ProgressListener.Transfer {
     private static final long LINE_NANOS = Duration.ofSeconds(2).toNanos();
     private static final long BAR_NANOS = Duration.ofMillis(200).toNanos();
@@ -19,7 +19,7 @@ public final class Progress implements ProgressListener.Transfer {
     private final boolean terminal;
     private final LongSupplier nanos;
     private final long startedAt;
-    private String what = "";
+    private String label = "";
     private long total;
     private long done;
     private long begunAt;
@@ -30,7 +30,7 @@ public final class Progress implements ProgressListener.Transfer {
         this(err, terminal, System::nanoTime);
     }
 
-    /// @param nanos a clock that only grows
+    /// Creates a display with the given monotonic clock.
     Progress(PrintWriter err, boolean terminal, LongSupplier nanos) {
         this.err = err;
         this.terminal = terminal;
@@ -41,7 +41,7 @@ public final class Progress implements ProgressListener.Transfer {
 
     @Override
     public void begun(String next, long bytes) {
-        what = next;
+        label = next;
         total = bytes;
         done = 0;
         begunAt = nanos.getAsLong();
@@ -88,20 +88,20 @@ public final class Progress implements ProgressListener.Transfer {
     private String line(long now) {
         var seconds = Duration.ofNanos(now - begunAt);
         if (done == 0) {
-            return what;
+            return label;
         }
         var rate = done * 1000 / Math.max(1, seconds.toMillis());
         return total > 0
-                ? "%s: %d %% of %s, %s/s"
+                ? "%s: %d%% of %s, %s/s"
                         .formatted(
-                                what,
+                                label,
                                 Math.min(100, 100 * done / total),
                                 Text.size(total),
                                 Text.size(rate))
-                : "%s: %s, %s/s".formatted(what, Text.size(done), Text.size(rate));
+                : "%s: %s, %s/s".formatted(label, Text.size(done), Text.size(rate));
     }
 
-    /// Takes the bar away, so that what is printed next begins a line.
+    /// Erases the bar, so that the next output starts on an empty line.
     @Override
     public void close() {
         if (drawn) {

@@ -2,15 +2,15 @@ package dev.quorate.cli.output;
 
 import java.io.PrintWriter;
 
-/// A table that is printed while its rows are found. So many rows at once are held as a person
-/// looks at; the columns of the next may be wider.
+/// Prints a table in batches, so that it does not have to fit in memory. Column widths may differ
+/// between batches.
 public final class RowStream {
-    private static final int ROWS_AT_ONCE = 500;
+    private static final int BATCH_SIZE = 500;
 
     private final PrintWriter out;
     private final String[] headings;
     private Table table;
-    private int held;
+    private int buffered;
     private boolean begun;
 
     public RowStream(PrintWriter out, String... headings) {
@@ -21,8 +21,8 @@ public final class RowStream {
 
     public void row(String... cells) {
         table.row(cells);
-        held++;
-        if (held == ROWS_AT_ONCE) {
+        buffered++;
+        if (buffered == BATCH_SIZE) {
             print();
         }
     }
@@ -31,13 +31,13 @@ public final class RowStream {
         table.lines().stream().skip(begun ? 1 : 0).forEach(out::println);
         out.flush();
         begun = true;
-        held = 0;
+        buffered = 0;
         table = new Table(headings);
     }
 
-    /// Prints what is held; the headings too, when there was nothing else.
+    /// Prints the buffered rows, or only the headings if the table is empty.
     public void end() {
-        if (held > 0 || !begun) {
+        if (buffered > 0 || !begun) {
             print();
         }
     }

@@ -2,8 +2,8 @@ package dev.quorate.cli.output;
 
 import dev.quorate.app.ProgressListener;
 
-/// What is still done when a signal ends the process, such as the one of Ctrl-C; nothing else runs
-/// then but the work itself, up to the end of this.
+/// Runs an action if a signal such as Ctrl-C terminates the process. The command's thread keeps
+/// running until the action returns.
 public final class ShutdownHook implements ProgressListener.Scope {
     private final Thread hook;
 
@@ -11,13 +11,13 @@ public final class ShutdownHook implements ProgressListener.Scope {
         this.hook = hook;
     }
 
-    /// @param last is not run once this is closed
-    public static ShutdownHook of(Runnable last) {
-        var hook = new Thread(last, "last-word");
+    /// Registers an action, which stays registered until the hook is closed.
+    public static ShutdownHook of(Runnable action) {
+        var hook = new Thread(action, "shutdown-hook");
         try {
             Runtime.getRuntime().addShutdownHook(hook);
-        } catch (IllegalStateException endingAlready) {
-            // Work that puts things away when the process ends has no last word of its own.
+        } catch (IllegalStateException shuttingDown) {
+            // The JVM is already shutting down, and cleanup work needs no hook of its own.
         }
         return new ShutdownHook(hook);
     }
@@ -26,8 +26,8 @@ public final class ShutdownHook implements ProgressListener.Scope {
     public void close() {
         try {
             Runtime.getRuntime().removeShutdownHook(hook);
-        } catch (IllegalStateException endingAlready) {
-            // It is being said.
+        } catch (IllegalStateException shuttingDown) {
+            // The hook is already running.
         }
     }
 }

@@ -10,36 +10,36 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/// Rows under upper-case headings, two spaces apart, no borders; as narrow as its content.
+/// A borderless text table with upper-case headings and two spaces between columns.
 public final class Table {
     private static final String GAP = "  ";
 
-    /// Less than this says nothing.
+    /// The minimum width of a truncated column.
     private static final int SHORTENED_MIN = 10;
 
     private final List<String> headings;
-    private Set<String> prose = Set.of();
+    private Set<String> truncatable = Set.of();
     private final List<List<String>> rows = new ArrayList<>();
 
     public Table(String... headings) {
         this.headings = List.of(headings);
     }
 
-    /// Shortens what is only to be read until lines fit [Text#COLUMNS_MAX], the widest column
-    /// first. What has to be typed, such as an id, stays whole.
+    /// Allows columns to be truncated, widest first, until lines fit [Text#COLUMNS_MAX]. Do not
+    /// list columns that users copy, such as IDs.
     ///
-    /// @param format a wide table has all of it
-    /// @param columns that may be shortened, by their headings
+    /// @param format the `wide` format disables truncation
+    /// @param columns the headings of the columns that may be truncated
     public Table fitting(Format format, String... columns) {
-        prose = format == Format.WIDE ? Set.of() : Set.of(columns);
+        truncatable = format == Format.WIDE ? Set.of() : Set.of(columns);
         return this;
     }
 
-    /// @param cells as many as there are headings; an empty one is shown as a dash
+    /// Adds a row with one cell per heading. An empty cell is shown as a dash.
     public void row(String... cells) {
         if (cells.length != headings.size()) {
             throw new IllegalArgumentException(
-                    "%d cells under %d headings".formatted(cells.length, headings.size()));
+                    "expected %d cells, got %d".formatted(headings.size(), cells.length));
         }
         rows.add(List.of(cells).stream().map(Table::shown).toList());
     }
@@ -52,7 +52,7 @@ public final class Table {
         return cell.isEmpty() ? "-" : Text.printable(cell);
     }
 
-    /// The lines, the headings first.
+    /// Returns the heading line followed by the rows.
     public List<String> lines() {
         var all = new ArrayList<List<String>>();
         all.add(headings);
@@ -82,7 +82,7 @@ public final class Table {
 
     private Optional<Integer> widest(int[] widths) {
         return IntStream.range(0, widths.length)
-                .filter(i -> prose.contains(headings.get(i)) && widths[i] > SHORTENED_MIN)
+                .filter(i -> truncatable.contains(headings.get(i)) && widths[i] > SHORTENED_MIN)
                 .boxed()
                 .max(Comparator.comparingInt(i -> widths[i]));
     }

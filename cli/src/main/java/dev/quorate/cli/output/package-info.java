@@ -1,4 +1,4 @@
-/// What commands print: tables, documents, errors, progress.
+/// Renders tables, JSON, YAML and progress bars.
 @NullMarked
 package dev.quorate.cli.output;
 

@@ -2,6 +2,7 @@ package dev.quorate.cli.startup;
 
 import dev.quorate.cli.Main;
 import dev.quorate.cli.command.Environment;
+import dev.quorate.io.DurableFiles;
 
 import picocli.CommandLine;
 
@@ -11,15 +12,15 @@ import java.io.Writer;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 
-/// What the launcher runs once while the JVM records a start-up cache: the paths that every command
-/// takes before it does any work, and those of looking at a cluster. The classes loaded here start
-/// faster afterwards. As each start takes in the whole cache, what needs no cluster has one of its
-/// own, recorded with the argument `words`.
+/// Runs typical commands once while the JVM records its startup cache, so that their classes load
+/// faster afterward.
+///
+/// The JVM maps the whole cache at every start. Help and version therefore use a smaller cache,
+/// which is recorded with the argument `words`.
 final class StartupTraining {
-    private static final String WORDS = "words";
+    private static final String HELP_ONLY = "words";
     private static final String CLUSTER = TrainingCluster.NAME;
     private static final String[][] WITHOUT_CLUSTER = {
         {"--version"}, {"version"}, {"--help"}, {"--no-such"}
@@ -40,18 +41,18 @@ final class StartupTraining {
     static void main(String[] arguments) throws IOException {
         Main.logSimply();
         run(Environment.ofProcess(), WITHOUT_CLUSTER);
-        if (List.of(arguments).contains(WORDS)) {
+        if (List.of(arguments).contains(HELP_ONLY)) {
             return;
         }
-        var home = Files.createTempDirectory("quorate-training");
+        var stateRoot = Files.createTempDirectory("quorate-training");
         try {
-            lookAtCluster(home);
+            runClusterCommands(stateRoot);
         } finally {
-            delete(home);
+            DurableFiles.deleteTree(stateRoot);
         }
     }
 
-    private static void lookAtCluster(Path home) throws IOException {
+    private static void runClusterCommands(Path stateRoot) throws IOException {
         var java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         var classPath = System.getProperty("java.class.path");
         var process =
@@ -60,13 +61,14 @@ final class StartupTraining {
                                 "-cp",
                                 classPath,
                                 TrainingCluster.class.getName(),
-                                home.toString())
+                                stateRoot.toString())
                         .redirectError(Redirect.DISCARD)
                         .start();
         try (var ready = process.inputReader()) {
-            // Without a cluster the cache has less in it, and commands start a little slower.
+            // If the cluster did not start, the cache is smaller and commands start slightly
+            // slower.
             if (ready.readLine() != null) {
-                run(TrainingCluster.environment(home), WITH_CLUSTER);
+                run(TrainingCluster.environment(stateRoot), WITH_CLUSTER);
             }
         } finally {
             process.destroyForcibly();
@@ -80,15 +82,7 @@ final class StartupTraining {
     }
 
     private static CommandLine quietly(CommandLine commandLine) {
-        var nowhere = new PrintWriter(Writer.nullWriter());
-        return commandLine.setOut(nowhere).setErr(nowhere);
-    }
-
-    private static void delete(Path directory) throws IOException {
-        try (var content = Files.walk(directory)) {
-            for (var path : content.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
-        }
+        var discard = new PrintWriter(Writer.nullWriter());
+        return commandLine.setOut(discard).setErr(discard);
     }
 }

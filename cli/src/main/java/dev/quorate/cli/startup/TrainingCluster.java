@@ -28,23 +28,22 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// The cluster that [StartupTraining] looks at: certificates, a specification, and stand-ins that
-/// answer at its addresses. It is a process of its own, so that nothing of what serves and founds
-/// gets into the start-up cache of what asks.
+/// A fake cluster for [StartupTraining]: a spec, certificates, and fake etcd servers. It runs in
+/// its own process, which keeps server and bootstrap classes out of the startup cache.
 public final class TrainingCluster implements AutoCloseable {
     public static final String NAME = "training";
 
     private static final int MEMBERS = 3;
-    private static final Duration CERTIFICATES_LIVE = Duration.ofDays(1);
+    private static final Duration CERTIFICATE_VALIDITY = Duration.ofDays(1);
 
     private final List<FakeEtcdServer> members = new ArrayList<>();
     private final List<Process> processes = new ArrayList<>();
 
     private TrainingCluster() {}
 
-    /// Founds the cluster in a home, prints a line once all stand-ins answer, and serves until its
-    /// input ends.
-    @SuppressWarnings("SystemOut") // how the other process learns that it may begin
+    /// Creates the cluster in the given state directory, prints a line when it is ready, and serves
+    /// until standard input closes.
+    @SuppressWarnings("SystemOut") // signals readiness to the parent process
     static void main(String[] arguments) throws IOException {
         Main.logSimply();
         try (var _ = serve(environment(Path.of(arguments[0])), MEMBERS)) {
@@ -53,46 +52,49 @@ public final class TrainingCluster implements AutoCloseable {
         }
     }
 
-    /// An environment with that home and nothing else.
-    static Environment environment(Path home) {
+    /// Returns an environment that sets only the state directory.
+    static Environment environment(Path stateRoot) {
         return new Environment(
-                Map.of("QUORATE_HOME", home.toString()),
+                Map.of("QUORATE_HOME", stateRoot.toString()),
                 false,
                 new BufferedReader(Reader.nullReader()),
                 InstantSource.system());
     }
 
-    /// @param count of members: 1, 3, 5 or 7
+    /// Creates the cluster and starts its fake members.
+    ///
+    /// @param count the number of members: 1, 3, 5 or 7
     public static TrainingCluster serve(Environment environment, int count) throws IOException {
-        var home = environment.app().stateRoot();
+        var stateRoot = environment.app().stateRoot();
         var spec =
-                new LocalClusterSpec(FreePorts.of(home), Set.of())
-                        .create(NAME, count, EtcdVersion.DEFAULT, home.resolve("data"));
-        var standIns = new TrainingCluster();
+                new LocalClusterSpec(FreePorts.of(stateRoot), Set.of())
+                        .create(NAME, count, EtcdVersion.DEFAULT, stateRoot.resolve("data"));
+        var fake = new TrainingCluster();
         try (var cluster = environment.app().clusters().prepare(spec, "", Optional.empty())) {
             cluster.state().write(cluster.record().in(State.ACTIVE));
             var hosts = spec.hosts();
-            for (var place = 0; place < hosts.size(); place++) {
-                var host = hosts.get(place);
+            for (var index = 0; index < hosts.size(); index++) {
+                var host = hosts.get(index);
                 var names = List.of(AlternativeName.parse(host.address()));
                 var now = environment.clock().instant();
-                var files = cluster.pki().issueMember(host.name(), names, CERTIFICATES_LIVE, now);
+                var files =
+                        cluster.pki().issueMember(host.name(), names, CERTIFICATE_VALIDITY, now);
                 cluster.hosts().writeRecord(host, joined(cluster, host.name(), now));
-                standIns.members.add(FakeEtcdServer.at(hosts, place, files));
-                standIns.processes.add(pretend(home, host));
+                fake.members.add(FakeEtcdServer.at(hosts, index, files));
+                fake.processes.add(startFakeProcess(stateRoot, host));
             }
             cluster.state().writeAppliedIndexes(Map.of(new MemberId(1), 1L));
         } catch (Throwable failed) {
-            standIns.close();
+            fake.close();
             throw failed;
         }
-        return standIns;
+        return fake;
     }
 
-    /// A process that looks like the member's: a shell by the name of etcd, which ends with this
-    /// process, since it reads from it.
-    private static Process pretend(Path home, HostSpec host) throws IOException {
-        var etcd = home.resolve("etcd");
+    /// Starts a shell named `etcd` that looks like the member's process. It reads from this
+    /// process, so it exits when this process does.
+    private static Process startFakeProcess(Path stateRoot, HostSpec host) throws IOException {
+        var etcd = stateRoot.resolve("etcd");
         if (!Files.exists(etcd)) {
             Files.createSymbolicLink(etcd, Path.of("/bin/sh"));
         }

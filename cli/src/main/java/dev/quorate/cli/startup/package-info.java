@@ -1,4 +1,4 @@
-/// Records the JVM's start-up cache.
+/// Records the JVM's startup cache.
 @NullMarked
 package dev.quorate.cli.startup;
 

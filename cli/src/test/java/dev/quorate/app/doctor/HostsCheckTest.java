@@ -16,27 +16,29 @@ class HostsCheckTest {
 
     private static final HostSpec HERE = host("127.0.0.1");
 
-    /// From a range that is nobody's: it is for documentation.
+    /// An address from the range reserved for documentation.
     private static final HostSpec ELSEWHERE = host("192.0.2.1");
 
     @Test
-    void namesEachHostWhoseAddressThisMachineDoesNotHave() {
+    void reportsAddressThatIsNotLocal() {
         assertThat(ON_A_DISK.problems(List.of(HERE, ELSEWHERE, host("localhost")), List.of()))
                 .singleElement()
                 .asString()
-                .startsWith("dev.yaml: spec.hosts[1].address: 192.0.2.1 is no address");
+                .startsWith("dev.yaml: spec.hosts[1].address: 192.0.2.1 is not an address");
     }
 
     @Test
-    void namesEachHostWhoseDataWouldLieOnAnotherMachine() {
+    void reportsDataDirectoryOnNetworkFileSystem() {
         assertThat(ON_NFS.problems(List.of(HERE), List.of()))
                 .singleElement()
                 .asString()
-                .startsWith("dev.yaml: spec.hosts[0].dataDir: /srv/etcd lies on nfs4");
+                .startsWith(
+                        "dev.yaml: spec.hosts[0].dataDir: /srv/etcd is on a network file system"
+                                + " (nfs4)");
     }
 
     @Test
-    void looksAtNoHostThatTheClusterHasAlready() {
+    void skipsHostsThatTheClusterAlreadyHas() {
         assertThat(ON_NFS.problems(List.of(ELSEWHERE), List.of(ELSEWHERE))).isEmpty();
     }
 

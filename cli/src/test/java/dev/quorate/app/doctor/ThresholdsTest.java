@@ -15,60 +15,60 @@ class ThresholdsTest {
     private static final Instant NOW = Instant.parse("2026-06-01T12:00:00Z");
 
     @ParameterizedTest
-    @CsvSource({"21, BAD", "25, GOOD", "26, GOOD"})
-    void javaMustBeNewEnough(int feature, CheckStatus verdict) {
+    @CsvSource({"21, FAILED", "25, OK", "26, OK"})
+    void requiresJava25(int feature, CheckStatus verdict) {
         assertThat(Thresholds.java(feature, "x").verdict()).isEqualTo(verdict);
     }
 
     @ParameterizedTest
-    @CsvSource({"1, GOOD", "10, GOOD", "11, WARNING", "100, WARNING", "101, BAD"})
-    void aSlowDiskIsAWarningAndAVerySlowOneIsBad(int p99Millis, CheckStatus verdict) {
+    @CsvSource({"1, OK", "10, OK", "11, WARNING", "100, WARNING", "101, FAILED"})
+    void ratesFsyncLatency(int p99Millis, CheckStatus verdict) {
         var times = new FsyncLatency(Duration.ofMillis(1), Duration.ofMillis(p99Millis));
 
         assertThat(Thresholds.sync(times).verdict()).isEqualTo(verdict);
     }
 
     @ParameterizedTest
-    @CsvSource({"1023, BAD", "1024, WARNING", "65535, WARNING", "65536, GOOD"})
-    void membersNeedManyOpenFiles(long soft, CheckStatus verdict) {
+    @CsvSource({"1023, FAILED", "1024, WARNING", "65535, WARNING", "65536, OK"})
+    void ratesOpenFileLimit(long soft, CheckStatus verdict) {
         assertThat(Thresholds.openFiles(soft).verdict()).isEqualTo(verdict);
     }
 
     @ParameterizedTest
-    @CsvSource({"1023, BAD", "1024, WARNING", "10239, WARNING", "10240, GOOD"})
-    void membersNeedSpace(long mebibytes, CheckStatus verdict) {
+    @CsvSource({"1023, FAILED", "1024, WARNING", "10239, WARNING", "10240, OK"})
+    void ratesFreeDiskSpace(long mebibytes, CheckStatus verdict) {
         assertThat(Thresholds.space(mebibytes << 20).verdict()).isEqualTo(verdict);
     }
 
     @ParameterizedTest
-    @CsvSource({"ext4, GOOD", "xfs, GOOD", "tmpfs, WARNING", "nfs4, WARNING"})
-    void dataBelongsOnALocalDisk(String type, CheckStatus verdict) {
+    @CsvSource({"ext4, OK", "xfs, OK", "tmpfs, WARNING", "nfs4, WARNING"})
+    void warnsAboutVolatileAndNetworkFileSystems(String type, CheckStatus verdict) {
         assertThat(Thresholds.fileSystem(type).verdict()).isEqualTo(verdict);
     }
 
     @ParameterizedTest
-    @CsvSource({"0, GOOD", "2000, GOOD", "-2001, WARNING", "5000, WARNING"})
-    void theDisksClockMustAgree(long skewMillis, CheckStatus verdict) {
+    @CsvSource({"0, OK", "2000, OK", "-2001, WARNING", "5000, WARNING"})
+    void warnsAboutClockSkew(long skewMillis, CheckStatus verdict) {
         assertThat(Thresholds.clock(NOW, Duration.ofMillis(skewMillis)).verdict())
                 .isEqualTo(verdict);
     }
 
     @Test
-    void aClockBeforeThisProgramIsBad() {
+    void failsWhenClockIsImplausiblyEarly() {
         assertThat(Thresholds.clock(Instant.EPOCH, Duration.ZERO).verdict())
-                .isEqualTo(CheckStatus.BAD);
+                .isEqualTo(CheckStatus.FAILED);
     }
 
     @Test
-    void namesTheProgramsThatAreMissing() {
-        var finding = Thresholds.programs(List.of("sh", "flock"), List.of("flock"));
+    void listsMissingPrograms() {
+        var result = Thresholds.programs(List.of("sh", "flock"), List.of("flock"));
 
-        assertThat(finding.verdict()).isEqualTo(CheckStatus.BAD);
-        assertThat(finding.value()).contains("flock");
+        assertThat(result.verdict()).isEqualTo(CheckStatus.FAILED);
+        assertThat(result.value()).contains("flock");
     }
 
     @Test
-    void everyFindingThatIsNotGoodHasARemedy() {
+    void everyProblemHasARemedy() {
         assertThat(
                         List.of(
                                 Thresholds.java(21, "21"),
@@ -77,22 +77,22 @@ class ThresholdsTest {
                                 Thresholds.openFiles(10),
                                 Thresholds.clock(Instant.EPOCH, Duration.ZERO),
                                 Thresholds.programs(List.of("sh"), List.of("sh"))))
-                .allSatisfy(finding -> assertThat(finding.remedy()).isNotEmpty());
+                .allSatisfy(result -> assertThat(result.remedy()).isNotEmpty());
     }
 
     @Test
-    void theWorstFindingDecides() {
+    void overallStatusIsTheWorstResult() {
         var good = Thresholds.java(25, "25");
         var warning = Thresholds.openFiles(2000);
         var bad = Thresholds.openFiles(10);
 
-        assertThat(CheckStatus.worst(List.of(good))).isEqualTo(CheckStatus.GOOD);
+        assertThat(CheckStatus.worst(List.of(good))).isEqualTo(CheckStatus.OK);
         assertThat(CheckStatus.worst(List.of(good, warning))).isEqualTo(CheckStatus.WARNING);
-        assertThat(CheckStatus.worst(List.of(bad, good, warning))).isEqualTo(CheckStatus.BAD);
+        assertThat(CheckStatus.worst(List.of(bad, good, warning))).isEqualTo(CheckStatus.FAILED);
     }
 
     @Test
-    void readsTheSoftLimitOfOpenFiles() {
+    void parsesSoftOpenFileLimit() {
         var limits =
                 List.of(
                         "Limit                     Soft Limit           Hard Limit           Units",
@@ -108,7 +108,7 @@ class ThresholdsTest {
     }
 
     @Test
-    void countsTheMedianAndThe99thOfAHundred() {
+    void computesMedianAndP99() {
         var times = FsyncLatency.of(LongStream.rangeClosed(1, 100).toArray());
 
         assertThat(times.median()).isEqualTo(Duration.ofNanos(51));

@@ -16,7 +16,7 @@ class DoctorCommandTest {
     @TempDir Path directory;
 
     @Test
-    void looksAtEverythingAndLeavesNothingBehind() throws IOException {
+    void runsAllChecksAndLeavesNoFiles() throws IOException {
         var shell = new Shell(directory.resolve("home"));
 
         var result = shell.type("doctor");
@@ -27,10 +27,10 @@ class DoctorCommandTest {
                         "CHECK",
                         "java",
                         "etcd",
-                        "home",
+                        "state directory",
                         "disk space",
                         "file system",
-                        "disk sync",
+                        "fsync latency",
                         "clock",
                         "ports",
                         "open files",
@@ -43,7 +43,7 @@ class DoctorCommandTest {
     }
 
     @Test
-    void saysHowToCloseAHomeThatOthersCanRead() throws IOException {
+    void suggestsChmodForWorldReadableStateDirectory() throws IOException {
         var home = Files.createDirectory(directory.resolve("home"));
         Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxr-xr-x"));
 
@@ -54,12 +54,12 @@ class DoctorCommandTest {
     }
 
     @Test
-    void aHomeThatIsAFileCannotBeUsed() throws IOException {
+    void failsWhenStateDirectoryIsAFile() throws IOException {
         var home = Files.writeString(directory.resolve("home"), "");
 
         var result = new Shell(home).type("doctor", "-o", "json");
 
         assertThat(result.exit()).isEqualTo(4);
-        assertThat(result.out()).contains("no directory", "\"verdict\" : \"BAD\"");
+        assertThat(result.out()).contains("not a directory", "\"verdict\" : \"FAILED\"");
     }
 }

@@ -36,7 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/// Certificates are renewed, by command and by the daemon.
+/// Tests certificate renewal by `certs renew` and by the daemon.
 class CertsRenewCommandTest {
     @TempDir Path directory;
 
@@ -52,7 +52,7 @@ class CertsRenewCommandTest {
     }
 
     @Test
-    void renewsNothingThatIsNotDue() throws IOException {
+    void skipsCertificatesThatAreNotDue() throws IOException {
         var before = serial(files.server().read());
 
         var renewal = shell.type("certs", "renew", "-c", "dev", "--yes");
@@ -63,7 +63,7 @@ class CertsRenewCommandTest {
     }
 
     @Test
-    void renewsAllAndProvesThatTheNewOnesAreServed() throws IOException {
+    void renewsAllAndVerifiesServedCertificates() throws IOException {
         var before = serial(files.server().read());
         try (var _ = member.client(files.server()::read);
                 var _ = member.peer(files.peer()::read)) {
@@ -72,8 +72,8 @@ class CertsRenewCommandTest {
             assertThat(renewal.exit()).as(renewal.err()).isZero();
             assertThat(renewal.out())
                     .contains(
-                            "renew both certificates of dev-1",
-                            "renew the manager's own client certificate",
+                            "renew the certificates of dev-1",
+                            "renew Quorate's client certificate",
                             "\"result\" : \"done\"");
             assertThat(serial(files.server().read())).isNotEqualTo(before);
             assertThat(shell.type("certs", "status", "--deadline", "60s", "-c", "dev").exit())
@@ -82,7 +82,7 @@ class CertsRenewCommandTest {
     }
 
     @Test
-    void theHistoryTellsWhatWasRenewedWhyAndByWhom() throws IOException {
+    void historyRecordsStepsReasonsAndUser() throws IOException {
         try (var _ = member.client(files.server()::read);
                 var _ = member.peer(files.peer()::read)) {
             shell.type("certs", "renew", "-c", "dev", "--all", "--yes");
@@ -94,9 +94,9 @@ class CertsRenewCommandTest {
 
         assertThat(table).containsPattern("certs renew -c dev --all +\\S+ +2 +done");
         assertThat(steps)
-                .containsPattern("INTENT +renew both certificates of dev-1: .*asked")
-                .containsPattern("DONE +renew both certificates of dev-1: proven")
-                .contains("renew the manager's own client certificate");
+                .containsPattern("INTENT +renew the certificates of dev-1: .*requested with --all")
+                .containsPattern("DONE +renew the certificates of dev-1: verified")
+                .contains("renew Quorate's client certificate");
         assertThat(document)
                 .contains(
                         "\"kind\" : \"renew\"",
@@ -106,7 +106,7 @@ class CertsRenewCommandTest {
     }
 
     @Test
-    void aRenewalThatWasKilledIsClosedByTheNext() throws IOException {
+    void nextRenewalClosesKilledRenewal() throws IOException {
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             cluster.state()
                     .journal()
@@ -122,23 +122,25 @@ class CertsRenewCommandTest {
     }
 
     @Test
-    void theHistoryTellsOfARenewalThatIsNotProven() {
+    void historyRecordsUnverifiedRenewal() {
         shell.type("certs", "renew", "-c", "dev", "--all", "--yes");
 
         assertThat(shell.type("cluster", "history", "-c", "dev", "--steps").out())
-                .contains("done, not all proven", "nothing listens on the peer port of dev-1");
+                .contains(
+                        "done, not all verified", "nothing is listening on the peer port of dev-1");
     }
 
     @Test
-    void saysWhenThereIsNoProofBecauseTheMemberDoesNotRun() {
+    void warnsWhenStoppedMemberCannotBeVerified() {
         var renewal = shell.type("certs", "renew", "-c", "dev", "--all", "--yes");
 
         assertThat(renewal.exit()).isEqualTo(3);
-        assertThat(renewal.err()).contains("not proven: nothing listens on the peer port of dev-1");
+        assertThat(renewal.err())
+                .contains("not verified: nothing is listening on the peer port of dev-1");
     }
 
     @Test
-    void aDryRunRenewsNothing() throws IOException {
+    void dryRunRenewsNothing() throws IOException {
         var before = serial(files.server().read());
 
         var renewal = shell.type("certs", "renew", "-c", "dev", "--all", "--dry-run");
@@ -149,7 +151,7 @@ class CertsRenewCommandTest {
     }
 
     @Test
-    void renewingNeedsAYes() throws IOException {
+    void requiresConfirmation() throws IOException {
         var before = serial(files.server().read());
 
         var renewal = shell.type("certs", "renew", "-c", "dev", "--all");
@@ -160,19 +162,19 @@ class CertsRenewCommandTest {
     }
 
     @Test
-    void renewingAMemberThatIsNoneIsNotFound() {
+    void unknownMemberIsNotFound() {
         var renewal = shell.type("certs", "renew", "-c", "dev", "--member", "dev-9", "--yes");
 
         assertThat(renewal.exit()).isEqualTo(5);
     }
 
     @Test
-    void theDaemonRenewsWhatIsDue() throws Exception {
-        issueWhatIsDue();
+    void daemonRenewsDueCertificates() throws Exception {
+        issueDueCertificates();
         var before = serial(files.server().read());
         try (var _ = member.client(files.server()::read);
                 var _ = member.peer(files.peer()::read)) {
-            renewUnasked();
+            renewAutomatically();
         }
 
         assertThat(serial(files.server().read())).isNotEqualTo(before);
@@ -182,35 +184,35 @@ class CertsRenewCommandTest {
     }
 
     @Test
-    void theDaemonRenewsNothingOfAMemberInMaintenance() throws Exception {
-        issueWhatIsDue();
+    void daemonSkipsMemberInMaintenance() throws Exception {
+        issueDueCertificates();
         var before = serial(files.server().read());
 
         maintain("--for", "2h");
-        renewUnasked();
+        renewAutomatically();
         assertThat(serial(files.server().read())).isEqualTo(before);
 
         maintain("--end");
-        renewUnasked();
+        renewAutomatically();
         assertThat(serial(files.server().read())).isNotEqualTo(before);
     }
 
     private void maintain(String... options) {
-        var told =
+        var arguments =
                 Stream.concat(
                         Stream.of("member", "maintenance", MEMBER, "-c", "dev", "--yes"),
                         Stream.of(options));
-        assertThat(shell.type(told.toArray(String[]::new)).exit()).isZero();
+        assertThat(shell.type(arguments.toArray(String[]::new)).exit()).isZero();
     }
 
     @Test
-    void theDaemonRenewsNothingWhileAMemberDoesNotServeWhatWasRenewedBefore() throws Exception {
-        issueWhatIsDue();
+    void daemonStopsWhileAMemberServesAnOutdatedCertificate() throws Exception {
+        issueDueCertificates();
         var earlier = files.server().read();
         member.issueAnew();
         try (var _ = member.client(() -> earlier);
                 var _ = member.peer(files.peer()::read)) {
-            assertThatThrownBy(this::renewUnasked)
+            assertThatThrownBy(this::renewAutomatically)
                     .isInstanceOf(OperatorException.class)
                     .hasMessageContaining("client port of dev-1");
         }
@@ -218,8 +220,9 @@ class CertsRenewCommandTest {
         assertThat(shell.type("cluster", "history", "-c", "dev").out()).doesNotContain("daemon");
     }
 
-    /// Their authorities are an hour old, and less than a third of an hour is left.
-    private void issueWhatIsDue() throws IOException {
+    /// Issues certificates with less than a third of their lifetime left. The CAs are backdated by
+    /// only one hour.
+    private void issueDueCertificates() throws IOException {
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             var then = Instant.now().minus(Duration.ofMinutes(50));
             var validity = Duration.ofMinutes(69);
@@ -230,28 +233,28 @@ class CertsRenewCommandTest {
         }
     }
 
-    private void renewUnasked() throws IOException, InterruptedException {
+    private void renewAutomatically() throws IOException, InterruptedException {
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             new AutomaticRenewal(InstantSource.system()).renew(cluster);
         }
     }
 
     @Test
-    void renewingWaitsForNobodyElsesOperation() throws IOException {
+    void failsWhenAnotherOperationHoldsTheLock() throws IOException {
         try (var cluster = shell.environment().app().clusters().open("dev");
-                var _ = cluster.lock(Role.OPERATION, "member replace dev-1", "somebody")) {
+                var _ = cluster.lock(Role.OPERATION, "member replace dev-1", "bob")) {
             var renewal = shell.type("certs", "renew", "-c", "dev", "--all", "--yes");
 
             assertThat(renewal.exit()).isEqualTo(9);
-            assertThat(renewal.err()).contains("member replace dev-1 by somebody");
+            assertThat(renewal.err()).contains("member replace dev-1 by bob");
         }
     }
 
-    /// As for a renewal by cron: most weeks there is nothing to do.
+    /// A renewal that cron runs usually has nothing to do, and should not fail.
     @Test
-    void whereNothingIsDueNobodyElsesOperationMatters() throws IOException {
+    void ignoresLockWhenNothingIsDue() throws IOException {
         try (var cluster = shell.environment().app().clusters().open("dev");
-                var _ = cluster.lock(Role.OPERATION, "member replace dev-1", "somebody")) {
+                var _ = cluster.lock(Role.OPERATION, "member replace dev-1", "bob")) {
             var renewal = shell.type("certs", "renew", "-c", "dev", "--yes");
 
             assertThat(renewal.exit()).as(renewal.err()).isZero();
@@ -259,7 +262,7 @@ class CertsRenewCommandTest {
         }
     }
 
-    /// What each of them finds once it is its turn does not matter here.
+    /// Checks only that each command gets the lock, not its result.
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -267,20 +270,20 @@ class CertsRenewCommandTest {
                 "certs issue app",
                 "member quarantine purge local-1 aside-20260101T120000Z-removed --yes"
             })
-    void waitsForSomebodyElsesOperationWhenToldTo(String line) throws Exception {
-        assertThat(behind(() -> {}, line).err()).doesNotContain("has held the cluster");
+    void waitOptionWaitsForTheLock(String line) throws Exception {
+        assertThat(runWhileLocked(() -> {}, line).err()).doesNotContain("has held the cluster");
     }
 
     @Test
-    void whoeverIsRemovedWhileItWaitsIsNoMember() throws Exception {
-        var renewal = behind(this::removeMember, "certs renew --member dev-1 --all --yes");
+    void memberRemovedWhileWaitingIsNotFound() throws Exception {
+        var renewal = runWhileLocked(this::removeMember, "certs renew --member dev-1 --all --yes");
 
         assertThat(renewal.exit()).as(renewal.err()).isEqualTo(5);
         assertThat(files.server().exists()).isFalse();
     }
 
     @Test
-    void whoeverIsRemovedWhileAPersonIsAskedGetsNoCertificates() {
+    void skipsMemberRemovedDuringConfirmation() {
         var answers =
                 new BufferedReader(Reader.nullReader()) {
                     @Override
@@ -291,17 +294,17 @@ class CertsRenewCommandTest {
                 };
         var environment =
                 new Environment(shell.environment().variables(), true, answers, shell.clock());
-        var said = new StringWriter();
+        var output = new StringWriter();
         var line = new String[] {"certs", "renew", "--all", "-c", "dev"};
 
         var exit =
                 Main.commandLine(environment, line)
-                        .setOut(new PrintWriter(said, true))
-                        .setErr(new PrintWriter(said, true))
+                        .setOut(new PrintWriter(output, true))
+                        .setErr(new PrintWriter(output, true))
                         .execute(line);
 
-        assertThat(exit).as(said.toString()).isZero();
-        assertThat(said.toString()).contains("dev-1 is gone");
+        assertThat(exit).as(output.toString()).isZero();
+        assertThat(output.toString()).contains("Skipped dev-1: the member was removed");
         assertThat(files.server().exists()).isFalse();
     }
 
@@ -316,13 +319,13 @@ class CertsRenewCommandTest {
         void run() throws IOException;
     }
 
-    /// What comes of a command that waits for the operation of somebody else.
-    private Shell.Result behind(Operation operation, String line) throws Exception {
+    /// Runs a command with `--wait` while another operation holds the lock.
+    private Shell.Result runWhileLocked(Operation operation, String line) throws Exception {
         var ended = new CompletableFuture<Shell.Result>();
         var arguments = (line + " -c dev --wait").split(" ");
         var command = new Thread(() -> ended.complete(shell.type(arguments)));
         try (var cluster = shell.environment().app().clusters().open("dev");
-                var _ = cluster.lock(Role.OPERATION, "member replace dev-1", "somebody")) {
+                var _ = cluster.lock(Role.OPERATION, "member replace dev-1", "bob")) {
             command.start();
             while (command.isAlive() && command.getState() != Thread.State.TIMED_WAITING) {
                 Thread.onSpinWait();

@@ -22,7 +22,8 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 
-/// The only member of a cluster, with its certificates. Its listeners are played by the JDK.
+/// A single-member cluster with certificates, whose ports are served by [TlsListener] instead of
+/// etcd.
 public record CertifiedMember(Shell shell, HostSpec host, MemberFiles files) {
     public static final String MEMBER = "dev-1";
 

@@ -26,7 +26,7 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Certificates are looked at and issued by command.
+/// Tests `certs status` and `certs issue`.
 class CertsCommandsTest {
     @TempDir Path directory;
 
@@ -46,15 +46,15 @@ class CertsCommandsTest {
     }
 
     @Test
-    void allIsWellWhenWhatIsOnDiskIsServed() throws IOException {
+    void succeedsWhenMembersServeCurrentCertificates() throws IOException {
         try (var _ = member.client(files.server()::read);
                 var _ = member.peer(files.peer()::read)) {
             var status = shell.type("certs", "status", "--deadline", "60s", "-c", "dev");
 
             assertThat(status.exit()).as(status.err()).isZero();
             assertThat(status.out()).contains("KIND", "SERVED");
-            assertThat(row(status.out(), "peer ")).contains(MEMBER, "same");
-            assertThat(row(status.out(), "server")).contains(MEMBER, "same");
+            assertThat(row(status.out(), "peer ")).contains(MEMBER, "current");
+            assertThat(row(status.out(), "server")).contains(MEMBER, "current");
             assertThat(row(status.out(), "client")).contains("quorate");
             assertThat(status.out().lines())
                     .allSatisfy(line -> assertThat(line).hasSizeLessThan(121));
@@ -62,7 +62,7 @@ class CertsCommandsTest {
     }
 
     @Test
-    void warnsOfAListenerThatServesAnEarlierCertificate() throws IOException {
+    void warnsWhenMemberServesPreviousCertificate() throws IOException {
         var earlier = files.server().read();
         member.issueAnew();
         try (var _ = member.client(() -> earlier);
@@ -75,20 +75,20 @@ class CertsCommandsTest {
             var ends = earlier.certificate().getNotAfter().toInstant();
             assertThat(status.out()).contains("\"notAfter\" : \"" + ends);
             assertThat(status.err())
-                    .contains("still serves serial " + serial(earlier) + ", which ends on " + ends);
+                    .contains("still serves serial " + serial(earlier) + " (expires: " + ends);
         }
     }
 
     @Test
-    void warnsOfAMemberThatDoesNotAnswer() {
+    void warnsWhenMemberIsUnreachable() {
         var status = shell.type("certs", "status", "--deadline", "60s", "-c", "dev");
 
         assertThat(status.exit()).isEqualTo(3);
-        assertThat(status.out()).contains("no answer");
+        assertThat(status.out()).contains("unreachable");
     }
 
     @Test
-    void warnsOfWhatIsDueAndCallsWhatHasExpiredCritical() throws IOException {
+    void dueCertificateIsAWarningAndExpiredIsCritical() throws IOException {
         try (var _ = member.client(files.server()::read);
                 var _ = member.peer(files.peer()::read)) {
             var due =
@@ -101,15 +101,17 @@ class CertsCommandsTest {
             assertThat(due.exit()).isEqualTo(3);
             assertThat(due.err())
                     .contains(
-                            "dev-1 server is due; quorate certs renew -c dev --member dev-1",
-                            "quorate client is due; quorate certs renew -c dev");
+                            "the server certificate of dev-1 is due for renewal",
+                                    "next:  quorate certs renew -c dev --member dev-1\n",
+                            "the client certificate of quorate is due for renewal",
+                                    "next:  quorate certs renew -c dev\n");
             assertThat(expired.exit()).isEqualTo(4);
             assertThat(expired.out()).contains("expired");
         }
     }
 
     @Test
-    void whoseCertificatesHaveExpiredRenewsThemBeforeAllElse() throws IOException {
+    void clusterStatusSuggestsRenewalOnlyForExpiredClusterCertificates() throws IOException {
         var app = shell.environment().app();
         try (var cluster = app.clusters().open("dev")) {
             cluster.pki().issueClient("app", Duration.ofDays(1), Instant.now());
@@ -123,7 +125,7 @@ class CertsCommandsTest {
     }
 
     @Test
-    void anUnusableFileIsCriticalAndNamed() throws IOException {
+    void unusableFileIsCriticalAndNamed() throws IOException {
         Files.writeString(files.server().keyFile(), "nothing");
 
         var status = shell.type("certs", "status", "--deadline", "60s", "-c", "dev");
@@ -134,28 +136,28 @@ class CertsCommandsTest {
     }
 
     @Test
-    void asksAllListenersAtOnce() throws IOException {
+    void probesEndpointsInParallel() throws IOException {
         var both = new CyclicBarrier(2);
-        try (var _ = member.client(() -> whenBothWereAsked(both, files.server()));
-                var _ = member.peer(() -> whenBothWereAsked(both, files.peer()))) {
+        try (var _ = member.client(() -> afterBothAreProbed(both, files.server()));
+                var _ = member.peer(() -> afterBothAreProbed(both, files.peer()))) {
             var status = shell.type("certs", "status", "--deadline", "20s", "-c", "dev");
 
             assertThat(status.exit()).as(status.err()).isZero();
         }
     }
 
-    private static TlsCredentials whenBothWereAsked(CyclicBarrier both, KeyPairDirectory pair)
+    private static TlsCredentials afterBothAreProbed(CyclicBarrier both, KeyPairDirectory pair)
             throws IOException {
         try {
             both.await(20, TimeUnit.SECONDS);
         } catch (InterruptedException | BrokenBarrierException | TimeoutException alone) {
-            throw new IOException("the other listener was not asked meanwhile", alone);
+            throw new IOException("the other endpoint was not probed concurrently", alone);
         }
         return pair.read();
     }
 
     @Test
-    void issuesACertificateForSomebodyElse() throws IOException {
+    void issuesClientCertificate() throws IOException {
         var out = directory.resolve("app");
 
         var issued = shell.type("certs", "issue", "app", "-c", "dev", "--out", out.toString());
@@ -178,7 +180,7 @@ class CertsCommandsTest {
     }
 
     @Test
-    void issuingNeverOverwritesAFile() throws IOException {
+    void issueDoesNotOverwriteFiles() throws IOException {
         var out = Files.createDirectory(directory.resolve("app"));
         Files.writeString(out.resolve("key.pem"), "precious");
 
@@ -192,15 +194,15 @@ class CertsCommandsTest {
     }
 
     @Test
-    void nobodyElseIsGivenTheManagersOwnName() {
+    void rejectsReservedClientName() {
         var issued = shell.type("certs", "issue", "quorate", "-c", "dev");
 
         assertThat(issued.exit()).isEqualTo(2);
-        assertThat(issued.err()).contains("the manager's own");
+        assertThat(issued.err()).contains("reserved for Quorate's client certificate");
     }
 
     @Test
-    void aNameThatCannotBeAFileNameIsRefused() {
+    void rejectsNameWithPathSeparator() {
         var issued = shell.type("certs", "issue", "../app", "-c", "dev");
 
         assertThat(issued.exit()).isEqualTo(2);

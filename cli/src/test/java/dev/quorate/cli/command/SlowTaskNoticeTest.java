@@ -20,16 +20,16 @@ import java.util.concurrent.TimeUnit;
 class SlowTaskNoticeTest {
     @TempDir Path directory;
 
-    private final StringWriter said = new StringWriter();
-    private final CountDownLatch told = new CountDownLatch(1);
+    private final StringWriter output = new StringWriter();
+    private final CountDownLatch printed = new CountDownLatch(1);
 
     @Test
-    void saysWhatTakesLong() throws Exception {
+    void printsDescriptionOfSlowTask() throws Exception {
         var err =
-                new PrintWriter(said) {
+                new PrintWriter(output) {
                     @Override
                     public void flush() {
-                        told.countDown();
+                        printed.countDown();
                     }
                 };
         var terminal =
@@ -38,9 +38,9 @@ class SlowTaskNoticeTest {
                         new Shell(directory).environment());
 
         try (var _ = SlowTaskNotice.of(terminal, "reading", Duration.ZERO)) {
-            assertThat(told.await(1, TimeUnit.MINUTES)).isTrue();
+            assertThat(printed.await(1, TimeUnit.MINUTES)).isTrue();
         }
 
-        assertThat(said.toString()).contains("… reading");
+        assertThat(output.toString()).contains("… reading");
     }
 }

@@ -25,7 +25,7 @@ import java.io.Writer;
 import java.nio.file.Path;
 import java.time.Instant;
 
-/// Behind `head` nobody reads on, and an archive of months is long.
+/// A long archive search stops when its reader, such as `head`, closes the pipe.
 class UnreadOutputTest {
     private static final KeyEvent CHANGE =
             new KeyEvent(
@@ -45,7 +45,7 @@ class UnreadOutputTest {
 
     @TempDir Path directory;
 
-    /// A pipe whose other end is closed.
+    /// A pipe whose reader has closed it.
     private static final class Broken extends Writer {
         @Override
         public void write(char[] text, int from, int length) throws IOException {
@@ -59,7 +59,7 @@ class UnreadOutputTest {
         public void close() {}
     }
 
-    private static CommandLine behindHead() {
+    private static CommandLine withClosedOutput() {
         return new CommandLine(CommandSpec.create()).setOut(new PrintWriter(new Broken()));
     }
 
@@ -67,8 +67,8 @@ class UnreadOutputTest {
     @EnumSource(
             value = Format.class,
             names = {"TABLE", "JSON"})
-    void theSearchEndsWithThem(Format format) {
-        var terminal = new Terminal(behindHead(), new Shell(directory).environment());
+    void searchStopsWhenOutputIsClosed(Format format) {
+        var terminal = new Terminal(withClosedOutput(), new Shell(directory).environment());
         var view = KeyEventView.of(terminal, format, false, false);
 
         assertThatExceptionOfType(Terminal.Unread.class)
@@ -80,15 +80,15 @@ class UnreadOutputTest {
     }
 
     @Test
-    void thatIsNoErrorButHasACode() {
+    void exitsWith141WithoutAnError() {
         var err = new StringWriter();
-        var line = behindHead().setErr(new PrintWriter(err));
+        var line = withClosedOutput().setErr(new PrintWriter(err));
 
         var exit =
                 new ErrorHandler()
                         .handleExecutionException(new Terminal.Unread(), line, line.parseArgs());
 
         assertThat(exit).isEqualTo(141);
-        assertThat(err.toString()).startsWith("note:  the rest was not looked for");
+        assertThat(err.toString()).startsWith("note:  stopped early: standard output was closed");
     }
 }

@@ -34,7 +34,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// What a refusal names can be typed as it stands, and leads on. On a cluster without members.
+/// The commands that errors suggest can be run as printed. The test cluster has no running members.
 class WhatToTypeNextTest {
     @TempDir Path directory;
 
@@ -52,7 +52,7 @@ class WhatToTypeNextTest {
     }
 
     @Test
-    void aQuestionThatNobodyCanAnswerNamesTheWholeCommand() {
+    void unconfirmedChangeSuggestsTheFullCommand() {
         var paused = shell.type("cluster", "pause", "dev", "--reason", "moving the racks");
         var destroyed = shell.type("cluster", "destroy", "-c", "dev");
 
@@ -80,7 +80,7 @@ class WhatToTypeNextTest {
                 "member replace dev-1 -c dev",
                 "member start -c dev"
             })
-    void whatWasDestroyedIsNotCalledBroken(String line) throws IOException {
+    void destroyedClusterIsReportedAsDestroyed(String line) throws IOException {
         become(State.DESTROYED);
 
         var result = shell.type(line.split(" "));
@@ -91,7 +91,7 @@ class WhatToTypeNextTest {
     }
 
     @Test
-    void nobodyIsShownACreationThatWouldBeRefused() throws IOException {
+    void dryRunRefusesToCreateExistingCluster() throws IOException {
         become(State.ACTIVE);
 
         var shown = shell.type("cluster", "create", "dev", "--local", "3", "--dry-run");
@@ -100,7 +100,7 @@ class WhatToTypeNextTest {
         assertThat(shown.err()).contains("dev");
     }
 
-    /// Types the command that is said to go on with what ended early.
+    /// Runs, as a dry run, the command that the output suggests for resuming.
     private Shell.Result goOn(Shell.Result told) {
         var named =
                 Pattern.compile(
@@ -119,10 +119,10 @@ class WhatToTypeNextTest {
                 "cluster apply -c dev --yes",
                 "member start -c dev"
             })
-    void whatWasNeverFoundedHasNotLostItsData(String line) throws IOException {
+    void incompleteBootstrapSuggestsResumeInsteadOfRestore(String line) throws IOException {
         become(State.BOOTSTRAPPING);
         try (var cluster = shell.environment().app().clusters().open("dev")) {
-            // To check flags would take the etcd that they are for.
+            // Validating flags would require the etcd binary.
             cluster.write(cluster.spec().withFlags(Map.of()));
             begin(cluster, new Intent.Create("dev-1", List.of()), "cluster create dev");
         }
@@ -144,7 +144,7 @@ class WhatToTypeNextTest {
     }
 
     @Test
-    void aRestoreThatEndedEarlyGoesOnWithItsOwnCommand() throws IOException {
+    void incompleteRestoreSuggestsItsOriginalCommand() throws IOException {
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             var known = cluster.record();
             cluster.state()
@@ -169,10 +169,10 @@ class WhatToTypeNextTest {
         assertThat(again.err()).contains("'old'");
     }
 
-    /// The half-made cluster has backups of its own to come, in another place.
+    /// The incomplete cluster will store its own backups in a different location.
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void whoIsBroughtBackUnderItsOwnNameKeepsItsBackupsInSight(boolean served) throws IOException {
+    void incompleteRestoreUnderSameNameStillUsesOriginalBackups(boolean served) throws IOException {
         become(State.DESTROYED);
         var store = directory.resolve("home/store");
         Files.createDirectories(store.resolve("dev"));
@@ -203,7 +203,7 @@ class WhatToTypeNextTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"cluster status dev", "cluster plan dev", "cluster apply -c dev --yes"})
-    void aDestructionThatEndedEarlyIsFinishedOrTakenBack(String line) throws IOException {
+    void incompleteDestroySuggestsFinishingOrCanceling(String line) throws IOException {
         become(State.DESTROYING);
 
         var result = shell.type(line.split(" "));
@@ -215,7 +215,7 @@ class WhatToTypeNextTest {
     }
 
     @Test
-    void oneClusterThatCannotBeReadHidesNoOther() throws IOException {
+    void unreadableClusterDoesNotHideOthers() throws IOException {
         shell.found("broken");
         Files.writeString(shell.home().resolve("clusters/broken/cluster.yaml"), "colour: red");
         shell.found("gone");
@@ -231,9 +231,10 @@ class WhatToTypeNextTest {
         assertThat(list.err()).contains("warning: broken: ", "warning: gone: ");
     }
 
-    /// What a timeout has one type next names an operation and no cluster.
+    /// The `ops resume` command that a timeout suggests has no cluster name, so it searches every
+    /// journal.
     @Test
-    void aDamagedJournalHidesNoOperationOfOthers() throws IOException {
+    void corruptJournalDoesNotHideOperationsOfOtherClusters() throws IOException {
         String id;
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             begin(cluster, new Intent.Reconcile(), "cluster apply -c dev");
@@ -260,7 +261,7 @@ class WhatToTypeNextTest {
     }
 
     @Test
-    void whatTheDaemonSaysOfOthersIsNotHiddenByOneThatCannotBeRead() throws IOException {
+    void daemonStatusShowsOtherClustersWhenOneIsUnreadable() throws IOException {
         var home = shell.environment().app().stateDirectory();
         home.cluster("dev")
                 .orElseThrow()
@@ -284,12 +285,12 @@ class WhatToTypeNextTest {
         assertThat(status.err()).contains("warning: broken: ", "next:  dev: bring back its hosts");
     }
 
-    /// To take the member out first would leave two of three.
+    /// Removing the member first would leave only two of three members.
     @Test
-    void whoMovesAMemberIsNotToldToRemoveIt() throws IOException {
+    void movingAMemberSuggestsReplaceInsteadOfRemove() throws IOException {
         var file = directory.resolve("changed.yaml");
         try (var cluster = shell.environment().app().clusters().open("dev")) {
-            // To check flags would take the etcd that they are for.
+            // Validating flags would require the etcd binary.
             var spec = cluster.spec().withFlags(Map.of());
             var host = spec.hosts().getFirst();
             var moved =
@@ -315,7 +316,7 @@ class WhatToTypeNextTest {
     }
 
     @Test
-    void noCommandStartsMembersOnAnotherEtcdThanTheyHad() throws IOException {
+    void refusesToStartMembersWithADifferentEtcdVersion() throws IOException {
         var mended = directory.resolve("mended.yaml");
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             var now = Instant.now();
@@ -335,7 +336,7 @@ class WhatToTypeNextTest {
                     Map.of("version", EtcdVersion.DEFAULT.toString()),
                     now);
             journal.close("1 voters serve", now);
-            // To check flags would take the etcd that they are for.
+            // Validating flags would require the etcd binary.
             var spec = cluster.spec().withFlags(Map.of());
             Files.writeString(mended, SpecWriter.yaml(spec));
             cluster.write(spec.withVersion(EtcdVersion.parse("3.5.35")));
@@ -353,7 +354,7 @@ class WhatToTypeNextTest {
     }
 
     @Test
-    void aPlanThatIsRefusedSaysSoAndLeadsOn() {
+    void refusedPlanPrintsReasonAndRemedy() {
         var plan = shell.type("cluster", "plan", "dev");
 
         assertThat(plan.exit()).isZero();
@@ -362,7 +363,7 @@ class WhatToTypeNextTest {
     }
 
     @Test
-    void whoHasLostTheQuorumReadsWhatARestoreBringsBack() throws IOException {
+    void lostQuorumReportsRestorableRevision() throws IOException {
         var unknown = shell.type("cluster", "plan", "dev");
         var records = shell.environment().app().stateDirectory().cluster("dev").orElseThrow();
         Files.writeString(
@@ -391,7 +392,7 @@ class WhatToTypeNextTest {
                 "restore plan -c dev --latest --to-file x.db",
                 "restore run -c dev --latest --to-file x.db --yes"
             })
-    void aDiskThatIsNotMountedIsNotCalledAnEmptyStore(String line) throws IOException {
+    void unmountedStoreIsNotReportedAsEmpty(String line) throws IOException {
         var home = shell.environment().app().stateDirectory();
         Files.writeString(
                 Files.createDirectories(home.root().resolve("clusters/dev/records"))
@@ -409,14 +410,14 @@ class WhatToTypeNextTest {
                 .contains("its disk is not mounted", "mkdir -m 700 -p " + home.store() + "/dev");
     }
 
-    /// The cluster's own may have all that is missing there.
+    /// Without the option, the suggested command would use the cluster's configured store.
     @ParameterizedTest
     @CsvSource({
         "backup verify -c dev, backup now",
         "backup show 2026 -c dev, backup list",
         "dr status -c dev, dr drill"
     })
-    void aStoreThatWasNamedIsGoneOnWith(String line, String next) throws IOException {
+    void remedyRepeatsStoreOption(String line, String next) throws IOException {
         var store = " --store file://" + Files.createDirectory(directory.resolve("kept"));
 
         var run = shell.type((line + store).split(" "));
@@ -426,7 +427,7 @@ class WhatToTypeNextTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"cluster status dev", "member list -c dev"})
-    void whyAMemberEndedStandsBelowTheTable(String line) throws IOException {
+    void printsMemberExitReasonBelowTheTable(String line) throws IOException {
         var now = Instant.now();
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             var host = cluster.spec().hosts().getFirst();
@@ -458,14 +459,14 @@ class WhatToTypeNextTest {
     }
 
     @Test
-    void noBackupIsPromisedWhereNoDaemonTakesIt() {
+    void showsNoNextBackupWithoutDaemon() {
         var status = shell.type("cluster", "status", "dev");
 
         assertThat(status.out()).contains("last backup none known").doesNotContain("next in");
     }
 
     @Test
-    void whatIsNotScheduledIsAddedToThisClustersSpecification() {
+    void missingScheduleSuggestsEditingTheSpec() {
         var run = shell.type("backup", "schedule", "run", "drill", "-c", "dev");
 
         assertThat(run.exit()).isEqualTo(5);
@@ -474,7 +475,7 @@ class WhatToTypeNextTest {
     }
 
     @Test
-    void whoResumesMaySayWhyAsWhoPaused() {
+    void historyRecordsPauseAndResumeReasons() {
         shell.type("cluster", "pause", "dev", "--reason", "moving the racks", "--yes");
 
         var resumed = shell.type("cluster", "resume", "dev", "--reason", "racks moved", "--yes");

@@ -23,7 +23,7 @@ class ProgressTest {
     }
 
     @Test
-    void quickWorkShowsNothing() {
+    void showsNothingForQuickWork() {
         try (var progress = progress(false)) {
             progress.begun("storing", 10 * MIB);
             millisPass(1900);
@@ -34,7 +34,7 @@ class ProgressTest {
     }
 
     @Test
-    void plainLinesComeEveryTwoSeconds() {
+    void printsALineEveryTwoSecondsWithoutATerminal() {
         try (var progress = progress(false)) {
             progress.begun("storing", 10 * MIB);
             for (int second = 1; second <= 5; second++) {
@@ -45,12 +45,12 @@ class ProgressTest {
 
         assertThat(err.toString().lines())
                 .containsExactly(
-                        "  … storing: 20 % of 10.0MiB, 1.0MiB/s",
-                        "  … storing: 40 % of 10.0MiB, 1.0MiB/s");
+                        "  … storing: 20% of 10 MiB, 1 MiB/s",
+                        "  … storing: 40% of 10 MiB, 1 MiB/s");
     }
 
     @Test
-    void aTerminalHasABarThatIsGoneInTheEnd() {
+    void drawsAndErasesABarOnATerminal() {
         try (var progress = progress(true)) {
             progress.begun("storing", 10 * MIB);
             millisPass(2000);
@@ -62,25 +62,25 @@ class ProgressTest {
     }
 
     @Test
-    void whatAPersonShouldKnowHasALineOfItsOwn() {
+    void erasesTheBarBeforeANote() {
         try (var progress = progress(true)) {
             progress.begun("fetching", 10 * MIB);
             millisPass(2000);
             progress.moved(5 * MIB);
-            progress.note("another way is taken");
+            progress.note("trying another source");
         }
 
-        assertThat(err.toString()).contains("\r\033[Kanother way is taken\n");
+        assertThat(err.toString()).contains("\r\033[Ktrying another source\n");
     }
 
     @Test
-    void workOfUnknownSizeShowsWhatWasDone() {
+    void showsBytesTransferredWhenTotalIsUnknown() {
         try (var progress = progress(false)) {
             progress.begun("streaming", 0);
             millisPass(4000);
             progress.moved(8 * MIB);
         }
 
-        assertThat(err.toString().strip()).isEqualTo("… streaming: 8.0MiB, 2.0MiB/s");
+        assertThat(err.toString().strip()).isEqualTo("… streaming: 8 MiB, 2 MiB/s");
     }
 }

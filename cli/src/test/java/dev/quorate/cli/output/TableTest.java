@@ -8,7 +8,6 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// Rows as people read them.
 class TableTest {
     private static final String ID = "i".repeat(40);
     private static final String LONG = "why ".repeat(50).strip();
@@ -20,7 +19,7 @@ class TableTest {
     }
 
     @Test
-    void theWidestTextGivesWayAndWhatIsTypedStaysWhole() {
+    void truncatesWidestColumnAndKeepsIds() {
         assertThat(lines(Format.TABLE, ID, "short", LONG).getLast())
                 .hasSize(Text.COLUMNS_MAX)
                 .startsWith(ID + "  short  why why ")
@@ -28,19 +27,19 @@ class TableTest {
     }
 
     @Test
-    void textsThatAreBothTooLongShareTheRoom() {
+    void truncatesTwoLongColumnsEqually() {
         assertThat(lines(Format.TABLE, ID, LONG, LONG).getLast().split(" {2}"))
                 .hasSize(3)
                 .allSatisfy(cell -> assertThat(cell).hasSizeBetween(38, 40));
     }
 
     @Test
-    void aWideTableHasAllOfIt() {
+    void wideFormatTruncatesNothing() {
         assertThat(lines(Format.WIDE, ID, LONG, LONG).getLast()).contains(LONG + "  " + LONG);
     }
 
     @Test
-    void whatIsNotTheTextsFaultLeavesSomethingOfThem() {
+    void keepsMinimumWidthWhenOtherColumnsOverflow() {
         assertThat(lines(Format.TABLE, ID.repeat(4), LONG, "short").getLast())
                 .isEqualTo(ID.repeat(4) + "  why why w…  short");
     }

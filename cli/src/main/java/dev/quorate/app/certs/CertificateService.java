@@ -1,0 +1,239 @@
+package dev.quorate.app.certs;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.Caller;
+import dev.quorate.app.OperationLock;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.certs.CertificateStatus;
+import dev.quorate.certs.CertificateStatus.Usable;
+import dev.quorate.certs.HandshakeResult;
+import dev.quorate.certs.SerialNumbers;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.state.LockManager.Role;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+
+/// Inspects, issues and renews the certificates of a cluster.
+public record CertificateService(AppContext app) {
+    /// The certificates of a cluster.
+    ///
+    /// @param skippedHosts one warning for each host that could not be inspected
+    public record Report(List<CertificateInfo> items, @JsonIgnore List<String> skippedHosts) {}
+
+    /// A client certificate and the paths of its files.
+    public record Issued(
+            String name, String serial, Instant notAfter, String ca, String cert, String key) {}
+
+    /// Selects the certificates to renew.
+    ///
+    /// @param member a member name, member ID or host name; null selects the whole cluster
+    /// @param all whether to include certificates that are not due
+    /// @param timeout the time after which no further step starts
+    public record RenewalRequest(
+            @Nullable String member, boolean all, Duration lockTimeout, Duration timeout) {}
+
+    /// A renewal that has not started.
+    ///
+    /// @param skippedHosts one warning for each host that could not be inspected
+    public record PlannedRenewal(
+            RenewalRequest request, RenewalPlan plan, List<String> skippedHosts) {}
+
+    /// Compares the certificates on disk with the ones that the members serve.
+    ///
+    /// @param timeout the limit for each TLS handshake
+    public Report status(Cluster cluster, Duration timeout)
+            throws IOException, InterruptedException {
+        var skipped = new ArrayList<String>();
+        var handshakes = handshakes(cluster, timeout, skipped::add);
+        var items = new ArrayList<CertificateInfo>();
+        for (var status : CertificateStatus.of(cluster.pki(), app.clock().instant())) {
+            var serial = status instanceof Usable usable ? usable.serial() : "";
+            var served =
+                    handshakes.keySet().stream()
+                            .filter(endpoint ->
+                                    endpoint.kind() == status.kind()
+                                            && endpoint.member().equals(status.owner()))
+                            .findFirst()
+                            .map(handshakes::get)
+                            .map(handshake -> ServedCertificate.of(handshake, serial));
+            items.add(new CertificateInfo(status, served));
+        }
+        return new Report(items, skipped);
+    }
+
+    /// Probes all endpoints in parallel, so that their timeouts do not add up.
+    private static Map<TlsEndpoint, HandshakeResult> handshakes(
+            Cluster cluster, Duration timeout, Consumer<String> skipped)
+            throws IOException, InterruptedException {
+        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            var pending = new LinkedHashMap<TlsEndpoint, Future<HandshakeResult>>();
+            for (var endpoint : TlsEndpoint.of(cluster, skipped)) {
+                var prober = endpoint.prober(cluster.pki());
+                pending.put(
+                        endpoint,
+                        threads.submit(() ->
+                                prober.probe(endpoint.host().address(), endpoint.port(), timeout)));
+            }
+            var results = new LinkedHashMap<TlsEndpoint, HandshakeResult>();
+            for (var entry : pending.entrySet()) {
+                results.put(entry.getKey(), entry.getValue().get());
+            }
+            return results;
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("a TLS probe failed unexpectedly", e);
+        }
+    }
+
+    /// Issues a client certificate.
+    ///
+    /// @param out a directory to copy the files to, or null
+    public Issued issue(
+            Cluster cluster, String name, @Nullable Path out, Duration lockTimeout, Caller caller)
+            throws IOException {
+        var directory = out == null ? null : out.toAbsolutePath().normalize();
+        if (directory != null) {
+            filesIn(directory).forEach(CertificateService::requireAbsent);
+        }
+        var command = "certs issue %s -c %s".formatted(name, cluster.name());
+        try (var lock = cluster.lock(Role.OPERATION, command, caller.user(), lockTimeout)) {
+            lock.check();
+            var pair =
+                    cluster.pki()
+                            .issueClient(
+                                    name,
+                                    cluster.spec().tls().leafValidity(),
+                                    app.clock().instant());
+            var files = List.of(pair.trustedFile(), pair.certificateFile(), pair.keyFile());
+            if (directory != null) {
+                var copies = filesIn(directory);
+                DurableFiles.directory(directory);
+                for (int i = 0; i < files.size(); i++) {
+                    DurableFiles.replace(copies.get(i), Files.readAllBytes(files.get(i)));
+                }
+                files = copies;
+            }
+            var certificate = pair.read().certificate();
+            return new Issued(
+                    name,
+                    SerialNumbers.of(certificate),
+                    certificate.getNotAfter().toInstant(),
+                    files.get(0).toString(),
+                    files.get(1).toString(),
+                    files.get(2).toString());
+        }
+    }
+
+    private static List<Path> filesIn(Path directory) {
+        return List.of(
+                directory.resolve("ca.pem"),
+                directory.resolve("cert.pem"),
+                directory.resolve("key.pem"));
+    }
+
+    private static void requireAbsent(Path file) {
+        if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+            throw new OperatorException(
+                    Failure.BAD_INPUT,
+                    ErrorCode.FILE_EXISTS,
+                    file + " already exists",
+                    "No certificate was issued and no file was changed.",
+                    "move the file, or choose another directory with --out");
+        }
+    }
+
+    /// Plans a renewal without waiting for other operations.
+    public PlannedRenewal preview(Cluster cluster, RenewalRequest request)
+            throws IOException, InterruptedException {
+        var statuses = CertificateStatus.of(cluster.pki(), app.clock().instant());
+        var skipped = new ArrayList<String>();
+        var endpoints = TlsEndpoint.of(cluster, skipped::add);
+        var member = request.member();
+        if (member != null) {
+            endpoints = endpoints.stream().filter(endpoint -> endpoint.isOf(member)).toList();
+            if (endpoints.isEmpty()) {
+                throw memberNotFound(cluster, member, skipped);
+            }
+            // The member was found, so the other hosts are irrelevant.
+            skipped.clear();
+        }
+        return new PlannedRenewal(
+                request,
+                RenewalPlan.of(statuses, endpoints, request.all(), member == null),
+                skipped);
+    }
+
+    /// Plans a renewal. If any certificate needs renewing, waits for other operations first.
+    public PlannedRenewal plan(Cluster cluster, RenewalRequest request, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var planned = preview(cluster, request);
+        if (planned.plan().isEmpty()) {
+            return planned;
+        }
+        OperationLock.awaitFree(cluster, request.lockTimeout(), progress);
+        // The other operation may have removed a member.
+        return preview(cluster, request);
+    }
+
+    /// Renews the planned certificates under the operation lock.
+    public CertificateRenewal.Result apply(
+            Cluster cluster, PlannedRenewal planned, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var request = planned.request();
+        var command =
+                "certs renew -c "
+                        + cluster.name()
+                        + (request.member() == null ? "" : " --member " + request.member())
+                        + (request.all() ? " --all" : "");
+        try (var lock =
+                cluster.lock(Role.OPERATION, command, caller.user(), request.lockTimeout())) {
+            return CertificateRenewal.run(
+                    planned.plan(),
+                    cluster,
+                    lock,
+                    new CertificateRenewal.Request(command, caller.user(), request.timeout()),
+                    progress::note,
+                    app.clock());
+        }
+    }
+
+    private static OperatorException memberNotFound(
+            Cluster cluster, String member, List<String> skipped) {
+        if (skipped.isEmpty()) {
+            return new OperatorException(
+                    Failure.NOT_FOUND,
+                    ErrorCode.NO_SUCH_MEMBER,
+                    "cluster %s has no member '%s'".formatted(cluster.name(), member),
+                    "Nothing was changed.",
+                    "quorate member list -c " + cluster.name());
+        }
+        return new OperatorException(
+                Failure.HOST_ACCESS,
+                ErrorCode.HOST_UNRESPONSIVE,
+                "member '%s' was not found on the hosts that responded; %s"
+                        .formatted(member, String.join("; ", skipped)),
+                "Nothing was changed.",
+                "quorate certs renew -c %s  # renews the members on the other hosts"
+                        .formatted(cluster.name()));
+    }
+}

@@ -1,0 +1,160 @@
+package dev.quorate.cli;
+
+import dev.quorate.cli.option.ChangeOptions;
+import dev.quorate.cli.option.HistoryRangeOptions;
+import dev.quorate.cli.option.IdentityOption;
+import dev.quorate.cli.option.KeyOptions;
+import dev.quorate.cli.option.OverrideOptions;
+import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.cli.option.TargetOptions;
+import dev.quorate.cli.option.TrustOption;
+
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+import java.lang.reflect.Member;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/// Assigns commands and options to the headings under which help lists them.
+final class HelpLayout {
+    /// A heading and its subcommands, in display order.
+    record Group(String heading, List<String> commands) {
+        Group(String heading, String commands) {
+            this(heading, List.of(commands.split(" ")));
+        }
+    }
+
+    /// The headings of options, in display order.
+    static final List<String> OPTION_HEADINGS =
+            List.of(
+                    "Options",
+                    "Key selection",
+                    "Restore target",
+                    "History range",
+                    "Backup store",
+                    "Encryption and signatures",
+                    "Safety overrides",
+                    "Confirmation",
+                    "Timeouts",
+                    "Output");
+
+    /// Headings for options that several classes declare. These take precedence over [#BY_CLASS].
+    private static final Map<String, String> BY_NAME =
+            Map.of(
+                    "--deleted-before",
+                    "Restore target",
+                    "--confirm",
+                    "Confirmation",
+                    "--timeout",
+                    "Timeouts",
+                    "--wait",
+                    "Timeouts",
+                    "--output",
+                    "Output",
+                    "--verbose",
+                    "Output",
+                    "--help",
+                    "Output",
+                    "--version",
+                    "Output");
+
+    private static final Map<Class<?>, String> BY_CLASS =
+            Map.of(
+                    KeyOptions.class,
+                    "Key selection",
+                    TargetOptions.class,
+                    "Restore target",
+                    HistoryRangeOptions.class,
+                    "History range",
+                    StoreOptions.class,
+                    "Backup store",
+                    IdentityOption.class,
+                    "Encryption and signatures",
+                    TrustOption.class,
+                    "Encryption and signatures",
+                    OverrideOptions.class,
+                    "Safety overrides",
+                    ChangeOptions.class,
+                    "Confirmation");
+
+    /// Groups for the commands that have many subcommands.
+    private static final Map<String, List<Group>> GROUPS =
+            Map.of(
+                    "quorate",
+                            List.of(
+                                    new Group("Clusters", "cluster member certs etcdctl"),
+                                    new Group("Backup and restore", "backup restore dr"),
+                                    new Group("Operations", "daemon ops doctor etcd"),
+                                    new Group("Help and setup", "demo completion version")),
+                    "quorate cluster",
+                            List.of(
+                                    new Group("Inspect", "status list history env"),
+                                    new Group(
+                                            "Create and change",
+                                            "create plan apply scale leader destroy"),
+                                    new Group("Automatic repair", "pause resume")),
+                    "quorate member",
+                            List.of(
+                                    new Group("Inspect", "list logs"),
+                                    new Group("Membership", "add remove replace promote"),
+                                    new Group("Processes", "start stop restart"),
+                                    new Group("Maintenance", "maintenance quarantine")),
+                    "quorate backup",
+                            List.of(
+                                    new Group("Snapshots", "now list show verify export"),
+                                    new Group("Point-in-time recovery", "window log find archive"),
+                                    new Group(
+                                            "Schedules and retention",
+                                            "schedule prune hold release")));
+
+    /// The commands that call `ClusterOption.required()`. picocli cannot tell, because all commands
+    /// share one `-c` option.
+    private static final Set<String> CLUSTER_REQUIRED =
+            Set.of(
+                    "cluster apply",
+                    "cluster scale",
+                    "cluster pause",
+                    "cluster resume",
+                    "cluster leader move",
+                    "cluster destroy",
+                    "member add",
+                    "member remove",
+                    "member replace",
+                    "member promote",
+                    "member start",
+                    "member stop",
+                    "member restart",
+                    "member maintenance",
+                    "member quarantine purge",
+                    "backup now",
+                    "backup prune",
+                    "backup hold",
+                    "backup release",
+                    "backup schedule pause",
+                    "backup schedule resume",
+                    "backup schedule run",
+                    "dr drill",
+                    "certs renew",
+                    "certs issue");
+
+    private HelpLayout() {}
+
+    static String heading(OptionSpec option) {
+        var byClass =
+                option.userObject() instanceof Member field
+                        ? BY_CLASS.getOrDefault(field.getDeclaringClass().getNestHost(), "Options")
+                        : "Options";
+        return BY_NAME.getOrDefault(option.longestName(), byClass);
+    }
+
+    /// Returns the groups of a command's subcommands, or an empty list if they are not grouped.
+    static List<Group> groups(CommandSpec command) {
+        return GROUPS.getOrDefault(command.qualifiedName(), List.of());
+    }
+
+    static boolean requiresCluster(CommandSpec command) {
+        return CLUSTER_REQUIRED.contains(command.qualifiedName().replaceFirst("quorate ", ""));
+    }
+}

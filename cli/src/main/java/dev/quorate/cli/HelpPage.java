@@ -1,0 +1,199 @@
+package dev.quorate.cli;
+
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/// The help of one command, with subcommands and options grouped by purpose. It is built only when
+/// help is printed, and is also the source of `docs/reference/cli.md`.
+record HelpPage(CommandSpec command) {
+    private static final int WIDTH = 100;
+
+    /// A subcommand, argument or option with its description.
+    record Row(String label, String description) {}
+
+    record Section(String heading, List<Row> rows) {}
+
+    /// Returns the paragraphs of the description. The first is a one-line summary.
+    List<String> description() {
+        return Arrays.stream(command.usageMessage().description())
+                .map(HelpPage::unescape)
+                .filter(text -> !text.isBlank())
+                .toList();
+    }
+
+    List<String> examples() {
+        return Arrays.stream(command.usageMessage().footer())
+                .map(HelpPage::unescape)
+                .collect(Collectors.joining("\n"))
+                .stripIndent()
+                .lines()
+                .toList();
+    }
+
+    /// Returns the usage line, which names only the arguments, the cluster and required options.
+    String synopsis() {
+        var words = new ArrayList<>(List.of(command.qualifiedName()));
+        if (!command.subcommands().isEmpty()) {
+            return command.qualifiedName() + " COMMAND [OPTIONS]";
+        }
+        var arguments =
+                new ArrayList<>(
+                        command.positionalParameters().stream().map(HelpPage::usage).toList());
+        if (command.findOption("-c") != null) {
+            var cluster = arguments.remove("[NAME]") ? "NAME | -c NAME" : "-c NAME";
+            var required = cluster.contains("|") ? "(" + cluster + ")" : cluster;
+            arguments.add(HelpLayout.requiresCluster(command) ? required : "[" + cluster + "]");
+        }
+        words.addAll(arguments);
+        command.options().stream()
+                .filter(option -> option.required() && option.group() == null)
+                .forEach(option -> words.add(usage(option)));
+        for (var group : command.argGroups()) {
+            if (group.exclusive() && group.multiplicity().min() > 0) {
+                words.add(
+                        group.allOptionsNested().stream()
+                                .map(HelpPage::usage)
+                                .collect(Collectors.joining(" | ", "(", ")")));
+            }
+        }
+        words.add("[OPTIONS]");
+        // Arguments for another program come last.
+        if (words.remove("[ARGS...]")) {
+            words.add("-- ARGS...");
+        }
+        return String.join(" ", words);
+    }
+
+    /// Returns the subcommands by group. Those without a group come last.
+    List<Section> subcommands() {
+        var remaining = new LinkedHashMap<String, Row>();
+        for (var subcommand : command.subcommands().values()) {
+            var name = subcommand.getCommandName();
+            remaining.put(
+                    name,
+                    new Row(
+                            name,
+                            new HelpPage(subcommand.getCommandSpec()).description().getFirst()));
+        }
+        var sections = new ArrayList<Section>();
+        for (var group : HelpLayout.groups(command)) {
+            sections.add(
+                    new Section(
+                            group.heading(),
+                            group.commands().stream()
+                                    .filter(remaining::containsKey)
+                                    .map(remaining::remove)
+                                    .toList()));
+        }
+        sections.add(new Section("Commands", List.copyOf(remaining.values())));
+        return withRows(sections);
+    }
+
+    /// Returns the arguments, followed by the options by heading.
+    List<Section> options() {
+        var sections = new ArrayList<Section>();
+        sections.add(
+                new Section(
+                        "Arguments",
+                        command.positionalParameters().stream()
+                                .map(argument -> row(argument.paramLabel(), argument))
+                                .toList()));
+        var options =
+                command.options().stream()
+                        .filter(option ->
+                                !option.hidden()
+                                        && (!option.versionHelp() || command.parent() == null))
+                        .toList();
+        for (var heading : HelpLayout.OPTION_HEADINGS) {
+            var rows =
+                    options.stream()
+                            .filter(option -> HelpLayout.heading(option).equals(heading))
+                            .map(option ->
+                                    row(String.join(", ", option.names()) + value(option), option))
+                            .toList();
+            sections.add(new Section(command.subcommands().isEmpty() ? heading : "Options", rows));
+        }
+        return withRows(sections);
+    }
+
+    /// Returns the page as `--help` prints it.
+    String text() {
+        var page = new StringBuilder();
+        description().forEach(paragraph -> page.append(wrap("", paragraph, 0)).append('\n'));
+        page.append("Usage:\n").append(wrap("  ", synopsis(), 6));
+        append(page, subcommands());
+        append(page, options());
+        page.append(command.parent() == null ? "\nGetting started:\n" : "\nExamples:\n");
+        examples().forEach(line -> page.append(("  " + line).stripTrailing()).append('\n'));
+        if (!command.subcommands().isEmpty()) {
+            page.append(
+                    "\nRun '%s COMMAND --help' for details on a command.\n"
+                            .formatted(command.qualifiedName()));
+        }
+        return page.toString();
+    }
+
+    private static void append(StringBuilder page, List<Section> sections) {
+        var width =
+                sections.stream()
+                        .flatMap(section -> section.rows().stream())
+                        .mapToInt(row -> row.label().length())
+                        .max()
+                        .orElse(0);
+        for (var section : sections) {
+            page.append('\n').append(section.heading()).append(":\n");
+            for (var row : section.rows()) {
+                var label = "  " + row.label() + " ".repeat(width - row.label().length() + 2);
+                page.append(wrap(label, row.description(), label.length()));
+            }
+        }
+    }
+
+    /// Breaks text at spaces only. picocli's tables also break inside option names and URLs.
+    private static String wrap(String prefix, String text, int indent) {
+        var lines = new StringBuilder();
+        var line = new StringBuilder(prefix);
+        for (var word : text.split("(?<= )")) {
+            if (line.length() > indent && line.length() + word.strip().length() > WIDTH) {
+                lines.append(line.toString().stripTrailing()).append('\n');
+                line = new StringBuilder(" ".repeat(indent));
+            }
+            line.append(word);
+        }
+        return lines.append(line).append('\n').toString();
+    }
+
+    private static List<Section> withRows(List<Section> sections) {
+        return sections.stream().filter(section -> !section.rows().isEmpty()).toList();
+    }
+
+    private static Row row(String label, ArgSpec argument) {
+        return new Row(label, String.join(" ", argument.description()));
+    }
+
+    private static String usage(PositionalParamSpec argument) {
+        var label = argument.paramLabel() + (argument.isMultiValue() ? "..." : "");
+        return argument.arity().min() == 0 ? "[" + label + "]" : label;
+    }
+
+    private static String usage(OptionSpec option) {
+        return option.shortestName() + value(option);
+    }
+
+    private static String value(OptionSpec option) {
+        return option.arity().max() == 0 ? "" : " " + option.paramLabel();
+    }
+
+    /// Resolves the format escapes that picocli allows in descriptions and footers.
+    private static String unescape(String text) {
+        return text.replace("%n", "\n").replace("%%", "%");
+    }
+}

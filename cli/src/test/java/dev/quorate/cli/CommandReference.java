@@ -1,0 +1,133 @@
+package dev.quorate.cli;
+
+import dev.quorate.cli.HelpPage.Row;
+import dev.quorate.cli.HelpPage.Section;
+
+import picocli.CommandLine.Model.CommandSpec;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Renders the help of all commands as the generated part of `docs/reference/cli.md`.
+final class CommandReference {
+    /// An option that at least this many commands have is described only once.
+    private static final int COMMON_MIN = 6;
+
+    private final List<HelpPage> pages;
+    private final List<Row> optionUses;
+    private final List<String> blocks = new ArrayList<>();
+
+    private CommandReference(CommandSpec root) {
+        pages = pages(root).toList();
+        optionUses =
+                pages.stream()
+                        .flatMap(page -> rows(page.options()))
+                        .filter(row -> row.label().startsWith("-"))
+                        .toList();
+    }
+
+    static String markdown(CommandSpec root) {
+        var reference = new CommandReference(root);
+        reference.addCommonOptions();
+        reference.pages.forEach(reference::add);
+        return String.join("\n\n", reference.blocks) + "\n";
+    }
+
+    /// Returns the help of a command and of all commands below it, in the order of the help.
+    static Stream<HelpPage> pages(CommandSpec command) {
+        var page = new HelpPage(command);
+        return Stream.concat(
+                Stream.of(page),
+                rows(page.subcommands())
+                        .map(row -> Objects.requireNonNull(command.subcommands().get(row.label())))
+                        .flatMap(subcommand -> pages(subcommand.getCommandSpec())));
+    }
+
+    private void addCommonOptions() {
+        blocks.add("## Common options");
+        blocks.add(
+                table(
+                        "Option",
+                        pages.stream()
+                                .flatMap(page -> rows(page.options()))
+                                .filter(this::isCommon)
+                                .distinct()
+                                .map(CommandReference::code)));
+    }
+
+    private void add(HelpPage page) {
+        var name = page.command().qualifiedName();
+        blocks.add("%s `%s`".formatted(name.split(" ").length > 2 ? "###" : "##", name));
+        var description = page.description();
+        blocks.add(escape(description.getFirst().replaceFirst("\\.?$", ".")));
+        blocks.add("```\n" + page.synopsis() + "\n```");
+        description.stream().skip(1).map(CommandReference::escape).forEach(blocks::add);
+        if (!page.subcommands().isEmpty()) {
+            blocks.add(table("Command", rows(page.subcommands()).map(row -> link(name, row))));
+        } else {
+            addOptions(rows(page.options()).toList());
+        }
+        blocks.add("```sh\n" + String.join("\n", page.examples()) + "\n```");
+    }
+
+    private void addOptions(List<Row> options) {
+        if (!options.stream().allMatch(this::isCommon)) {
+            blocks.add(
+                    table(
+                            "Option",
+                            options.stream()
+                                    .filter(row -> !isCommon(row))
+                                    .map(CommandReference::code)));
+        }
+        blocks.add(
+                options.stream()
+                        .filter(this::isCommon)
+                        .map(row -> "`" + row.label().split("[, ]")[0] + "`")
+                        .collect(
+                                Collectors.joining(
+                                        ", ",
+                                        "[Common options](#common-options): ",
+                                        ". Examples:")));
+    }
+
+    private boolean isCommon(Row option) {
+        return Collections.frequency(optionUses, option) >= COMMON_MIN;
+    }
+
+    private static Stream<Row> rows(List<Section> sections) {
+        return sections.stream().flatMap(section -> section.rows().stream());
+    }
+
+    private static Row code(Row row) {
+        return new Row("`" + row.label() + "`", row.description());
+    }
+
+    private static Row link(String parent, Row row) {
+        return new Row(
+                "[`%s`](#%s-%s)".formatted(row.label(), parent.replace(' ', '-'), row.label()),
+                row.description());
+    }
+
+    private static String table(String heading, Stream<Row> rows) {
+        return rows.map(row ->
+                        "| %s | %s |"
+                                .formatted(
+                                        row.label().replace("|", "\\|"),
+                                        escape(row.description()).replace("|", "\\|")))
+                .collect(
+                        Collectors.joining(
+                                "\n", "| " + heading + " | Description |\n|---|---|\n", ""));
+    }
+
+    /// Escapes Markdown syntax in plain text, and sets option names as code.
+    private static String escape(String text) {
+        return text.contains("`")
+                ? text
+                : text.replaceAll("[\\\\<*]", "\\\\$0")
+                        .replaceAll("(?<![\\w-])--[a-z][a-z0-9-]*", "`$0`");
+    }
+}

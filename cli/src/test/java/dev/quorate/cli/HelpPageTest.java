@@ -1,0 +1,108 @@
+package dev.quorate.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.cli.command.Environment;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import picocli.CommandLine.Model.CommandSpec;
+
+import java.nio.file.Path;
+
+class HelpPageTest {
+    @TempDir Path directory;
+
+    @Test
+    void rootHelpGroupsCommandsAndEndsWithExamples() {
+        assertThat(help("--help"))
+                .containsSubsequence(
+                        "\nClusters:\n  cluster ",
+                        "\n  member ",
+                        "\nBackup and restore:\n  backup ",
+                        "\n  restore ",
+                        "\nOperations:\n  daemon ",
+                        "--verbose",
+                        "stack traces",
+                        "\nGetting started:\n",
+                        "  quorate cluster create dev --local 3");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--help", "cluster", "member", "backup"})
+    void groupsListEverySubcommandOnce(String words) {
+        var command = command(words);
+
+        assertThat(HelpLayout.groups(command))
+                .flatExtracting(HelpLayout.Group::commands)
+                .containsExactlyInAnyOrderElementsOf(
+                        command.subcommands().values().stream()
+                                .distinct()
+                                .map(line -> line.getCommandName())
+                                .toList());
+    }
+
+    @Test
+    void groupsOptionsByPurpose() {
+        assertThat(help("restore run --help"))
+                .containsSubsequence(
+                        "\nOptions:",
+                        "\n  --as NAME ",
+                        "\nRestore target:",
+                        "\n  --latest ",
+                        "\nBackup store:\n  --store ",
+                        "\nEncryption and signatures:",
+                        "\nConfirmation:",
+                        "\n  -y, --yes ",
+                        "\nTimeouts:\n",
+                        "\nOutput:",
+                        "\n  -o, --output FORMAT ",
+                        "\nExamples:\n  ");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "backup, quorate backup COMMAND [OPTIONS]",
+        "certs status, quorate certs status [-c NAME] [OPTIONS]",
+        "certs issue, quorate certs issue NAME -c NAME [OPTIONS]",
+        "cluster status, quorate cluster status [NAME | -c NAME] [OPTIONS]",
+        "cluster destroy, quorate cluster destroy (NAME | -c NAME) [OPTIONS]",
+        "etcdctl, quorate etcdctl [-c NAME] [OPTIONS] -- ARGS..."
+    })
+    void synopsisShowsArgumentsAndCluster(String words, String synopsis) {
+        assertThat(new HelpPage(command(words)).synopsis()).isEqualTo(synopsis);
+    }
+
+    @Test
+    void synopsisShowsRequiredChoice() {
+        assertThat(new HelpPage(command("restore run")).synopsis())
+                .contains("(--latest | --to-revision ");
+    }
+
+    @Test
+    void wrapsLongDescriptions() {
+        var help = help("certs renew --help");
+
+        assertThat(help.lines()).allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(100));
+        assertThat(help.replace('\n', ' '))
+                .contains(new HelpPage(command("certs renew")).description());
+    }
+
+    private String help(String line) {
+        var result = new Shell(directory).type(line.split(" "));
+        assertThat(result.exit()).as(result.err()).isZero();
+        return result.out();
+    }
+
+    private static CommandSpec command(String words) {
+        var command = Commands.treeFor(Environment.ofProcess(), words.split(" "));
+        for (var word : words.split(" ")) {
+            command = command.getSubcommands().getOrDefault(word, command);
+        }
+        return command.getCommandSpec();
+    }
+}
