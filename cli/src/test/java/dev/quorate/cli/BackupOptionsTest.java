@@ -17,7 +17,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;
 
-/// What is typed wrongly is told, and nothing is made for it.
+/// Tests that invalid arguments are reported and change nothing.
 class BackupOptionsTest {
     @TempDir private Path directory;
 
@@ -25,21 +25,21 @@ class BackupOptionsTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "2 | backup now | Missing the cluster",
-                "2 | backup list -c dev --s3-region eu-1 | there is none",
+                "2 | backup now | Missing required option: -c",
+                "2 | backup list -c dev --s3-region eu-1 | require --store",
                 "2 | backup list -c UPPER | -c UPPER",
                 "2 | backup list -c ../x | -c ../x",
                 "2 | backup list -c dev --store ftp://x | ftp",
                 "2 | backup export 2026 -c dev | --to-file",
-                "2 | backup verify 2026 --all -c dev | only one can be given",
+                "2 | backup verify 2026 --all -c dev | mutually exclusive",
                 "2 | backup verify --level best -c dev | best",
                 "2 | backup prune -c dev --keep 0 | at least 1",
                 "2 | backup prune -c dev --window 7 | 7",
-                "5 | backup list -c dev | no cluster 'dev'",
-                "5 | backup now -c dev | no cluster 'dev'",
-                "5 | backup prune -c dev | no cluster 'dev'"
+                "5 | backup list -c dev | cluster \"dev\" not found",
+                "5 | backup now -c dev | cluster \"dev\" not found",
+                "5 | backup prune -c dev | cluster \"dev\" not found"
             })
-    void isRefusedWithItsReason(int code, String line, String reason) throws Exception {
+    void rejectsInvalidArgumentsWithReason(int code, String line, String reason) throws Exception {
         var err = new StringWriter();
         var home = directory.resolve("home");
         var environment =

@@ -35,13 +35,13 @@ import java.nio.file.Files;
 import java.time.Instant;
 import java.util.Optional;
 
-/// The backups that a command is about: those of a known cluster, living or destroyed, or of one
-/// that only the store knows.
+/// The open backup repository of one cluster. The cluster may be running, destroyed, or present
+/// only in the store.
 ///
-/// @param cluster empty when this home does not know it
-/// @param trusted whose signature counts: the cluster's own key, or for an unknown cluster the one
-///   that its `cluster.json` names; empty when there is none
-/// @param identities that open what is encrypted
+/// @param cluster empty if the cluster is not in the state directory
+/// @param trusted the key that signatures are checked against: the cluster's own or, for an unknown
+///   cluster, the key in the store's `cluster.json`; empty if there is neither
+/// @param identities the age identities that decrypt backups
 public record BackupScope(
         StoreAddress address,
         BackupStore store,
@@ -51,13 +51,18 @@ public record BackupScope(
         StateDirectory home,
         AgeIdentities identities)
         implements AutoCloseable {
-    /// For commands that change something: the cluster must be known.
+    /// Opens the repository of a cluster that must be in the state directory.
+    ///
+    /// @param store overrides the store in the spec
     public static BackupScope required(AppContext app, String name, Optional<StoreAddress> store)
             throws IOException {
         return at(app.stateDirectory(), app.open(name), store);
     }
 
-    /// For commands that read.
+    /// Opens a repository for reading. The cluster may exist only in the store.
+    ///
+    /// @param name null for the only cluster in the state directory
+    /// @param store overrides the store in the spec
     public static BackupScope named(
             AppContext app, @Nullable String name, Optional<StoreAddress> store)
             throws IOException {
@@ -68,7 +73,7 @@ public record BackupScope(
         return stored(home, name, store);
     }
 
-    /// What a cluster's own specification says, or the home's store.
+    /// Opens the repository in the cluster's configured store.
     public static BackupScope own(StateDirectory home, Cluster cluster) throws IOException {
         return at(home, cluster, Optional.empty());
     }
@@ -76,14 +81,14 @@ public record BackupScope(
     private static String label(String name) {
         try {
             return DnsLabel.parse(name).text();
-        } catch (IllegalArgumentException wrong) {
+        } catch (IllegalArgumentException invalid) {
             throw new OperatorException(
                     Failure.BAD_INPUT,
                     ErrorCode.NAME_INVALID,
-                    "-c %s: %s".formatted(name, wrong.getMessage()),
+                    "invalid cluster name in -c %s: %s".formatted(name, invalid.getMessage()),
                     "Nothing was attempted.",
                     "quorate cluster list",
-                    wrong);
+                    invalid);
         }
     }
 
@@ -101,7 +106,6 @@ public record BackupScope(
                 AgeIdentities.NONE);
     }
 
-    /// The store that a cluster's backups go to.
     private static StoreAddress address(StateDirectory home, Cluster cluster) {
         try {
             return ClusterStore.address(home, cluster);
@@ -132,75 +136,85 @@ public record BackupScope(
         return new OperatorException(
                 Failure.NOT_FOUND,
                 ErrorCode.NO_SUCH_CLUSTER,
-                "no cluster '%s' in %s%s"
+                "cluster \"%s\" not found in %s%s"
                         .formatted(
                                 name,
                                 home.root(),
-                                given.map(address -> ", and none in " + address).orElse("")),
+                                given.map(address -> " or in " + address).orElse("")),
                 "Nothing was changed.",
                 given.isPresent()
-                        ? "each folder there is a cluster: name one of them with -c"
-                        : "quorate cluster list; or, if only a store has it: --store"
+                        ? "pass the name of a top-level folder of the store with -c"
+                        : "quorate cluster list\n"
+                                + "if the cluster exists only in a backup store, add --store"
                                 + " s3://BUCKET/PREFIX");
     }
 
-    /// The same, for one who can open what is sealed for these identities.
-    public BackupScope openedBy(AgeIdentities wanted) {
+    /// Returns a scope that decrypts with the given identities.
+    public BackupScope openedBy(AgeIdentities keys) {
         return new BackupScope(
-                address, store, backups.openedBy(wanted), cluster, trusted, home, wanted);
+                address, store, backups.openedBy(keys), cluster, trusted, home, keys);
     }
 
     public String name() {
         return backups.cluster();
     }
 
-    /// Whether this is where the cluster's backups go by themselves.
+    /// Returns whether this is the cluster's configured store.
     public boolean ownStore() throws IOException {
         return cluster.isPresent() && address.equals(address(home, cluster.get()));
     }
 
-    /// Whether the cluster itself is there, and not only its backups.
+    /// Returns whether the cluster is in the state directory and has not been destroyed.
     public boolean living() throws IOException {
         return cluster.isPresent() && cluster.get().record().state() != State.DESTROYED;
+    }
+
+    /// Returns the cluster, after checking that the repository does not belong to another one.
+    Cluster requireOwnership() throws IOException {
+        var owner = cluster.orElseThrow();
+        backups.refuseOthers(owner.record().uid(), owner.pki().signer().verifyingKey());
+        return owner;
     }
 
     public Catalog catalogue() throws IOException {
         return backups.catalogue();
     }
 
-    /// The backup that a person named; see [Catalog#find].
+    /// Returns the backup with this ID or ID prefix; see [Catalog#find].
     public Backup find(String id) throws IOException {
         return catalogue().find(id, trusted);
     }
 
-    /// How far this manager knows that the store had come; nothing of one that it does not write
-    /// to.
+    /// Returns the newest data that this manager wrote to the configured store. Nothing is known
+    /// about other stores.
     public HighWatermark highest() throws IOException {
         return ownStore() ? LastBackup.highest(cluster.get(), address) : HighWatermark.NONE;
     }
 
-    /// The log of changes.
+    /// Opens the archive.
     ///
-    /// @throws OperatorException [Failure#WRONG_KEY] when nobody vouches for it
+    /// @throws OperatorException [Failure#WRONG_KEY] if there is no trusted key
     public ChangeLog log() {
         return log(
                 trusted.orElseThrow(() ->
                         new OperatorException(
                                 Failure.WRONG_KEY,
                                 ErrorCode.NO_TRUSTED_SIGNER,
-                                "the store names no signer of cluster " + name(),
+                                "cannot read the archive: the store has no signing key for cluster "
+                                        + name(),
                                 "Nothing was changed.",
-                                "ask the manager that archives it, or: quorate backup list -c "
+                                "run the command on the machine that manages the cluster\n"
+                                        + "quorate backup list -c "
                                         + name())));
     }
 
-    /// The same, for one who believes this key.
+    /// Opens the archive and trusts the given key.
     public ChangeLog log(VerifyingKey key) {
         var log = ChangeLog.open(store, name(), key).openedBy(identities);
         return cluster.isPresent() ? log.cachedIn(cluster.get().state()) : log;
     }
 
-    /// What happened to keys, as far as it is kept.
+    /// Opens the key history of the archive and the snapshots.
     public KeyHistory history(TransferListener listener) throws IOException {
         var log = log();
         var catalogue = log.catalogue();
@@ -219,7 +233,7 @@ public record BackupScope(
                 listener);
     }
 
-    /// Its specification when it was backed up last; empty where that is not known.
+    /// Returns the spec that was stored with the last backup, if it is trusted and valid.
     public Optional<ClusterSpec> former() throws IOException {
         var written =
                 trusted.isPresent()
@@ -232,20 +246,19 @@ public record BackupScope(
                 : Optional.empty();
     }
 
-    /// For files as large as the database.
+    /// Returns the directory for temporary files as large as the database.
     public ScratchDirectory scratch() throws IOException {
         return ScratchDirectory.at(
                 cluster.isPresent() ? cluster.get().state().scratch() : home.scratch());
     }
 
-    /// Says whose key is trusted when that is only the store's word.
+    /// Reports the signing key if it comes from the store, which is not a trusted source.
     public void tellTrust(ProgressListener progress) {
         if (cluster.isEmpty()) {
             progress.note(
-                    "Cluster %s is not known here; its store names the signer %s"
+                    "Cluster %s is not in the state directory. Signing key according to the store: %s"
                             .formatted(
-                                    name(),
-                                    trusted.map(VerifyingKey::fingerprint).orElse("nobody")));
+                                    name(), trusted.map(VerifyingKey::fingerprint).orElse("none")));
         }
     }
 

@@ -15,15 +15,19 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The store that a cluster's specification names, or the home's own.
+/// The open backup store of a cluster: the one in its spec, or the default store in the state
+/// directory.
 public record ClusterStore(StoreAddress address, BackupStore store, BackupRepository backups)
         implements AutoCloseable {
-    /// @throws dev.quorate.OperatorException when it may be a disk that is not mounted
+    /// Opens the cluster's configured store.
     public static ClusterStore open(StateDirectory home, Cluster cluster) throws IOException {
         return open(home, cluster, address(home, cluster));
     }
 
-    /// What the cluster has stored must be there: a disk that is not mounted has lost nothing.
+    /// Opens a store.
+    ///
+    /// @throws dev.quorate.OperatorException if the folder of earlier backups is missing. The disk
+    ///   may be unmounted, which must not be mistaken for a new store.
     public static ClusterStore open(StateDirectory home, Cluster cluster, StoreAddress address)
             throws IOException {
         LatestBackup.requireFolder(cluster.state(), address);
@@ -34,12 +38,12 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
         return new ClusterStore(address, store, BackupRepository.open(store, cluster.name()));
     }
 
-    /// Where a cluster's backups go to.
+    /// Returns the address of the cluster's configured store.
     public static StoreAddress address(StateDirectory home, Cluster cluster) throws IOException {
         return cluster.spec().backup().store().orElse(new StoreAddress.Directory(home.store()));
     }
 
-    /// The log of changes.
+    /// Opens the archive.
     public ChangeLog log(Cluster cluster) throws IOException {
         return ChangeLog.of(store, cluster);
     }

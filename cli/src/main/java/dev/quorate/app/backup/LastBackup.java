@@ -12,11 +12,12 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import java.io.IOException;
 import java.util.Optional;
 
-/// The newest backup of a cluster, as far as it is known without asking a store.
+/// Reads from local state what was last written to a backup store.
 public final class LastBackup {
     private LastBackup() {}
 
-    /// How far the store of a cluster had come, or the one before it.
+    /// Returns the newest backup and archived revision in this store, and the archive position in
+    /// the previous store.
     public static HighWatermark highest(Cluster cluster, StoreAddress address) throws IOException {
         var mark = ArchiveWatermark.read(cluster.state());
         var here = mark.filter(at -> at.isOf(address.identity()));
@@ -31,8 +32,7 @@ public final class LastBackup {
         return new Archived(mark.lineageId(), mark.revision());
     }
 
-    /// Its id; empty when this manager took none, or took it into another store.
-    static Optional<BackupId> id(Cluster cluster, StoreAddress address) throws IOException {
+    private static Optional<BackupId> id(Cluster cluster, StoreAddress address) throws IOException {
         return LatestBackup.in(cluster.state(), address)
                 .flatMap(latest -> BackupId.parse(latest.id()));
     }

@@ -8,22 +8,22 @@ import dev.quorate.manager.control.Cluster;
 import java.io.IOException;
 import java.util.Map;
 
-/// What a daemon does for the clusters that it watches, besides healing them.
+/// The work that the daemon does for each cluster in addition to automatic repair.
 ///
-/// @param works how each kind of scheduled work is done
-/// @param survey is made after each of them, and when an archiver begins
-/// @param renewals of certificates
-/// @param kept what a restore would bring back
-/// @param toolVersion as it is written into what is stored
+/// @param works the job for each type of schedule
+/// @param survey runs after each job and when an archiver starts
+/// @param renewals renews certificates
+/// @param kept describes what a restore would recover
+/// @param toolVersion the Quorate version that is recorded in stored objects
 public record DaemonJobs(
         Map<JobType, Job> works,
         RepositoryScanner survey,
         CertificateRenewer renewals,
         Kept kept,
         String toolVersion) {
-    /// Tells by what lies on this machine: the watch of a cluster waits for it.
+    /// Describes the restorable data. It reads only local state, because the reconcile loop waits
+    /// for it.
     public interface Kept {
-        /// @return in words
         String of(Cluster cluster) throws IOException;
     }
 

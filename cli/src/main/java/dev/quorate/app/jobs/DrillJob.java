@@ -31,10 +31,11 @@ import java.util.ArrayList;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 
-/// Restores for practice, as `dr drill` does: the newest revision that is kept, into one member.
+/// Runs a scheduled drill: restores the latest revision into a one-member cluster, as `dr drill`
+/// does.
 ///
-/// One at a time, however many clusters are due: a drill takes a processor, and disk for several
-/// copies of a database.
+/// Only one drill runs at a time across all clusters, because a drill needs a CPU and disk space
+/// for several copies of the database.
 final class DrillJob implements Job {
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
     private static final int MEMBERS = 1;
@@ -44,7 +45,7 @@ final class DrillJob implements Job {
     private final AgeIdentities identities;
     private final Semaphore turn = new Semaphore(1);
 
-    /// @param identities for clusters whose backups are encrypted
+    /// @param identities decrypt encrypted backups
     DrillJob(AppContext app, ClusterReconciler.Binaries binaries, AgeIdentities identities) {
         this.app = app;
         this.binaries = binaries;
@@ -57,7 +58,7 @@ final class DrillJob implements Job {
             throw new OperatorException(
                     Failure.BUSY,
                     ErrorCode.DRILL_IN_PROGRESS,
-                    "the drill of another cluster is under way; one is held at a time",
+                    "a drill of another cluster is in progress; only one drill runs at a time",
                     "Nothing was changed.",
                     "");
         }
@@ -73,7 +74,8 @@ final class DrillJob implements Job {
         Outcome run() throws IOException, InterruptedException;
     }
 
-    /// However an attempt puts it that it was interrupted: clients of stores have their own ways.
+    /// Runs an attempt and recognizes an interruption in any form. Store clients report it with
+    /// their own exceptions.
     static Outcome unlessAsked(Preemption way, Attempt attempt)
             throws IOException, InterruptedException {
         try {
@@ -102,30 +104,30 @@ final class DrillJob implements Job {
             if (problem.failure() == Failure.WRONG_KEY) {
                 var why =
                         identities.any()
-                                ? "the daemon's identity does not open the backups"
+                                ? "the daemon's identity cannot decrypt the backups"
                                 : "the backups are encrypted and the daemon has no identity";
                 return Outcome.found(
-                        "not held, since %s: %s".formatted(why, problem.problem()),
-                        "by hand: quorate dr drill -c %s --identity FILE; for good: quorate daemon run --identity FILE, or take drills out of the specification"
+                        "the drill did not run because %s: %s".formatted(why, problem.problem()),
+                        "quorate dr drill -c %s --identity FILE  # run one drill now\nquorate daemon run --identity FILE  # or remove drills from the spec"
                                 .formatted(task.cluster().name()));
             }
             throw problem;
         }
     }
 
-    /// Told to end. What it leaves undone is not a failure.
+    /// Converts an interruption into an exception that does not count as a failed drill.
     private static InterruptedException ended(Preemption way, Exception told) {
         var _ = Thread.interrupted();
         if (way.asked()) {
             throw new OperatorException(
                     Failure.BUSY,
                     ErrorCode.PREEMPTED,
-                    "a command asked for the cluster; the drill begins anew after it",
-                    "The scratch cluster is removed.",
+                    "the drill was interrupted by a command and will restart after it",
+                    "The scratch cluster was removed.",
                     "",
                     told);
         }
-        return new InterruptedException("told to end");
+        return new InterruptedException("the drill was interrupted");
     }
 
     private Outcome held(Task task) throws IOException, InterruptedException {
@@ -166,8 +168,8 @@ final class DrillJob implements Job {
         }
     }
 
-    /// A cluster that is new has nothing yet to bring back. Asked of this manager's own records:
-    /// the store is not searched again and again.
+    /// Defers the drill until the cluster has a backup. Checks local state, to avoid listing the
+    /// store on every retry.
     private static void requireBackup(Cluster cluster) throws IOException {
         if (LatestBackup.read(cluster.state()).isEmpty()
                 && RepositorySummary.read(cluster.state())
@@ -176,13 +178,13 @@ final class DrillJob implements Job {
             throw new OperatorException(
                     Failure.NOT_FOUND,
                     ErrorCode.NO_BACKUP_YET,
-                    "no backup of %s is known yet".formatted(cluster.name()),
+                    "cluster %s has no known backup yet".formatted(cluster.name()),
                     "Nothing was changed.",
                     "quorate backup now -c " + cluster.name());
         }
     }
 
-    /// What an attempt that was cut off had come to nevertheless.
+    /// Returns the drill that an interrupted attempt had already completed, if any.
     private static Optional<DrillRecord> heldSince(BackupScope scope, Instant since)
             throws IOException {
         return DrillRecords.open(scope.store(), scope.name())
@@ -193,17 +195,19 @@ final class DrillJob implements Job {
                 .findFirst();
     }
 
-    /// Whether its members served. If not, another time they may. The hash does not tell: it is
-    /// left out of what is kept of encrypted backups.
+    /// Returns whether the drill got as far as comparing keys. If not, a retry may succeed. The
+    /// hash cannot be used for this, because records of encrypted backups omit it.
     private static boolean compared(DrillRecord drill) {
         return drill.passed() || drill.keys() != 0;
     }
 
-    /// @param damage of what is kept, if that was found
-    /// @throws OperatorException when it is worth another try before the next slot
+    /// Converts a drill record into a job result.
+    ///
+    /// @param damage corruption that the drill found in the store
+    /// @throws OperatorException if the drill should be retried before its next scheduled time
     static Outcome outcome(DrillRecord drill, Optional<OperatorException> damage) {
         if (damage.isPresent()) {
-            // Its remedy is for somebody who restores.
+            // The error's own remedy applies to a restore, not to a drill.
             return Outcome.found(
                     "FAILED: " + damage.get().problem(),
                     "quorate backup now -c " + drill.cluster());
@@ -211,10 +215,10 @@ final class DrillJob implements Job {
         var remedy = "quorate dr status -c " + drill.cluster();
         if (drill.passed()) {
             return Outcome.well(
-                    "passed: revision %d, %s keys equal, recovery time %s"
+                    "passed: revision %d, %s verified, recovery time %s"
                             .formatted(
                                     drill.revision(),
-                                    Text.number(drill.keys()),
+                                    Text.count(drill.keys(), "key"),
                                     Text.seconds(drill.took().total())));
         }
         if (!compared(drill)) {
@@ -222,7 +226,7 @@ final class DrillJob implements Job {
                     Failure.MISMATCH,
                     ErrorCode.DRILL_FAILED,
                     "the drill failed: " + drill.problem().orElseThrow(),
-                    "The cluster itself is as it was.",
+                    "The cluster was not changed.",
                     remedy);
         }
         return Outcome.found("FAILED: " + drill.problem().orElseThrow(), remedy);

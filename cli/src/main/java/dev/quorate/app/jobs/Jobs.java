@@ -35,7 +35,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/// How each kind of scheduled work is done: by the daemon, or by a person who asks for it.
+/// Provides the scheduled jobs to the daemon and to `backup schedule run`.
 public final class Jobs {
     private final AppContext app;
     private final ClusterReconciler.Binaries binaries;
@@ -43,7 +43,8 @@ public final class Jobs {
     private final StateDirectory home;
     private final InstantSource clock;
 
-    /// A daemon begins with all its clusters at once, and each takes memory for its catalogue.
+    /// Limits concurrent scans. The daemon scans all clusters at startup, and each catalog takes
+    /// memory.
     private final Semaphore surveys = new Semaphore(4);
 
     private Jobs(
@@ -58,8 +59,10 @@ public final class Jobs {
         this.clock = app.clock();
     }
 
-    /// @param binaries for the scratch clusters of drills
-    /// @param identities for drills of encrypted backups; nothing else is given them
+    /// Creates the jobs.
+    ///
+    /// @param binaries provides etcd for the scratch clusters of drills
+    /// @param identities decrypt backups for drills; no other job receives them
     public static Jobs of(
             AppContext app, ClusterReconciler.Binaries binaries, AgeIdentities identities)
             throws IOException {
@@ -91,7 +94,9 @@ public final class Jobs {
                             ? takenSince(opened, cluster, task.interruptedAt().get())
                             : Optional.<Backup>empty();
             if (finished.isPresent()) {
-                return Outcome.well("backup %s had been taken".formatted(finished.get().id()));
+                return Outcome.well(
+                        "backup %s was completed by the interrupted run"
+                                .formatted(finished.get().id()));
             }
             task.begin().begin();
             var captured =
@@ -106,7 +111,8 @@ public final class Jobs {
         }
     }
 
-    /// Damaged data of a member is seen nowhere else; one that only did not answer is.
+    /// Converts a backup into a job result. A member with corrupt data is a warning, because
+    /// nothing else detects it. An unresponsive member is already reported elsewhere.
     static Outcome outcome(Captured captured) {
         var manifest = captured.manifest();
         if (manifest.suspect()) {
@@ -118,7 +124,8 @@ public final class Jobs {
         var damaged = captured.damaged();
         if (damaged.isPresent()) {
             return Outcome.found(
-                    "backup %s was taken, but %s".formatted(manifest.id(), damaged.get().problem()),
+                    "backup %s was created, but %s"
+                            .formatted(manifest.id(), damaged.get().problem()),
                     damaged.get().remedy());
         }
         return Outcome.well(
@@ -132,7 +139,7 @@ public final class Jobs {
                                         .collect(Collectors.joining())));
     }
 
-    /// What an attempt that was cut off had finished nevertheless.
+    /// Returns the backup that an interrupted attempt had already completed, if any.
     private static Optional<Backup> takenSince(ClusterStore opened, Cluster cluster, Instant since)
             throws IOException {
         var key = cluster.pki().signer().verifyingKey();
@@ -142,9 +149,11 @@ public final class Jobs {
                 .max(Comparator.comparing(Backup::id));
     }
 
-    /// @throws OperatorException when the store does not answer
+    /// Lists the store and saves a [RepositorySummary].
+    ///
+    /// @throws OperatorException if the store is unreachable
     public void survey(Cluster cluster) throws IOException, InterruptedException {
-        // A store that hangs must not keep others waiting: the next survey is never far.
+        // Skip this scan if a hanging store holds the permits. Another scan follows soon.
         if (!surveys.tryAcquire(1, TimeUnit.MINUTES)) {
             return;
         }
@@ -158,8 +167,9 @@ public final class Jobs {
     private void surveyNow(Cluster cluster) throws IOException {
         var key = cluster.pki().signer().verifyingKey();
         try (var opened = ClusterStore.open(home, cluster)) {
-            // What is stored while the store answers may be missing in its answer.
-            var asked = clock.instant();
+            // Take the time first: objects that are uploaded during the listing may be missing from
+            // it.
+            var listedAt = clock.instant();
             var catalogue = opened.backups().catalogue();
             var log = opened.log(cluster).catalogue();
             var route = new RestorableCatalog(catalogue, log, Optional.of(key)).newest();
@@ -167,12 +177,13 @@ public final class Jobs {
                     route.isPresent()
                             ? measured(route.get(), opened, cluster.spec().members())
                             : Optional.<Duration>empty();
-            RepositorySummary.of(catalogue, log, key, restore, asked, opened.address().identity())
+            RepositorySummary.of(
+                            catalogue, log, key, restore, listedAt, opened.address().identity())
                     .write(cluster.state());
         }
     }
 
-    /// What a restore would take; empty when that would be a guess.
+    /// Estimates the restore time. Returns empty if there are no measurements to base it on.
     private Optional<Duration> measured(RestoreChain route, ClusterStore from, int members) {
         var estimate =
                 RestoreRates.read(home.root()).estimate(route, from.address().toString(), members);

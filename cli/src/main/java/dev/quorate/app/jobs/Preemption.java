@@ -10,15 +10,15 @@ import java.io.IOException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/// Interrupts long work of the daemon, on the thread that opens this, when a command asks for the
-/// cluster. For work that has to begin anew afterwards.
+/// Interrupts the thread that created it when a command requests the cluster's lock. Used for long
+/// daemon jobs that can start over.
 final class Preemption implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Preemption.class);
     private static final long LOOK_MILLIS = 500;
 
     private final LockManager holds;
     private final Thread working = Thread.currentThread();
-    private final CountDownLatch over = new CountDownLatch(1);
+    private final CountDownLatch finished = new CountDownLatch(1);
     private boolean asked;
     private boolean ended;
 
@@ -28,13 +28,13 @@ final class Preemption implements AutoCloseable {
 
     static Preemption over(LockManager holds) {
         var giving = new Preemption(holds);
-        Thread.ofVirtual().name("giving-way").start(giving::look);
+        Thread.ofVirtual().name("preemption").start(giving::look);
         return giving;
     }
 
     private void look() {
         try {
-            while (!over.await(LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
+            while (!finished.await(LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
                 if (claimed()) {
                     endWork();
                     return;
@@ -45,7 +45,7 @@ final class Preemption implements AutoCloseable {
         }
     }
 
-    /// Never after the work's own end: the thread has another use then.
+    /// Interrupts the job unless it has finished, because the thread may then be doing other work.
     private synchronized void endWork() {
         if (!ended) {
             asked = true;
@@ -57,12 +57,12 @@ final class Preemption implements AutoCloseable {
         try {
             return holds.claimant(Role.REVIEW).isPresent();
         } catch (IOException unreadable) {
-            LOG.debug("who asks for the cluster cannot be read", unreadable);
+            LOG.debug("Cannot check for waiting commands", unreadable);
             return false;
         }
     }
 
-    /// Whether a command asked for it.
+    /// Returns whether a command preempted the job.
     synchronized boolean asked() {
         return asked;
     }
@@ -70,7 +70,7 @@ final class Preemption implements AutoCloseable {
     @Override
     public synchronized void close() {
         ended = true;
-        over.countDown();
+        finished.countDown();
         if (asked) {
             var _ = Thread.interrupted();
         }

@@ -9,8 +9,8 @@ import dev.quorate.manager.state.file.StateDirectory;
 import java.io.IOException;
 import java.time.InstantSource;
 
-/// Removes what the rules of retention no longer need, as `backup prune` does. What a person should
-/// look at twice goes little by little, and is told.
+/// Applies the retention policy, as `backup prune` does. If more than half of the backups have
+/// expired, it removes them over several runs and reports a warning.
 record PruneJob(StateDirectory home, InstantSource clock) implements Job {
     @Override
     public Outcome run(Task task) throws IOException, InterruptedException {
@@ -18,7 +18,7 @@ record PruneJob(StateDirectory home, InstantSource clock) implements Job {
         try (var opened = ClusterStore.open(home, cluster)) {
             opened.backups()
                     .refuseOthers(cluster.record().uid(), cluster.pki().signer().verifyingKey());
-            var retention =
+            var pruner =
                     new Pruner(
                             opened.backups(),
                             opened.log(cluster),
@@ -26,20 +26,20 @@ record PruneJob(StateDirectory home, InstantSource clock) implements Job {
                             ClusterStore.retention(cluster),
                             clock);
             task.begin().begin();
-            var done = retention.run(task::checkAndGiveWay);
+            var done = pruner.run(task::checkAndGiveWay);
             if (done.equals(Pruner.Done.NOTHING)) {
                 return Outcome.well("nothing to remove");
             }
             var removed =
-                    "removed %d backups and %d segments, %s freed"
+                    "removed %s and %s, freed %s"
                             .formatted(
-                                    done.backups().size(),
-                                    done.segments(),
+                                    Text.count(done.backups().size(), "backup"),
+                                    Text.count(done.segments(), "segment"),
                                     Text.size(done.bytes()));
             return done.waiting() == 0
                     ? Outcome.well(removed)
                     : Outcome.found(
-                            "%s; %d more go the next times: by the rules, more than half are no longer needed"
+                            "%s; more than half of the backups had expired, so later runs will remove the remaining %d"
                                     .formatted(removed, done.waiting()),
                             "quorate backup prune -c %s --dry-run".formatted(cluster.name()));
         }

@@ -4,8 +4,8 @@ import dev.quorate.manager.control.Cluster;
 
 import java.io.IOException;
 
-/// Asks the store what it has of a cluster, and keeps the answer for those who must not wait for a
-/// store.
+/// Lists a cluster's backup store and caches a summary, so that status and metrics need not wait
+/// for the store.
 @FunctionalInterface
 public interface RepositoryScanner {
     void make(Cluster cluster) throws IOException, InterruptedException;

@@ -1,5 +1,6 @@
 package dev.quorate.app.jobs;
 
+import dev.quorate.Text;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.backup.LastBackup;
@@ -17,9 +18,9 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Optional;
 
-/// Looks at a share of all that is stored again, as `backup verify --share` does.
+/// Verifies a share of the stored data, as `backup verify --share` does.
 record VerificationJob(StateDirectory home, InstantSource clock) implements Job {
-    private static final int WHOLE = 100;
+    private static final int ALL_PERCENT = 100;
 
     @Override
     public Outcome run(Task task) throws IOException, InterruptedException {
@@ -29,11 +30,11 @@ record VerificationJob(StateDirectory home, InstantSource clock) implements Job 
                         .backup()
                         .verification()
                         .map(VerificationSettings::sharePercent)
-                        .orElse(WHOLE);
+                        .orElse(ALL_PERCENT);
         try (var opened = ClusterStore.open(home, cluster)) {
             var key = cluster.pki().signer();
             task.begin().begin();
-            var review =
+            var check =
                     new RepositoryCheck(
                             opened.backups(),
                             opened.log(cluster),
@@ -47,20 +48,22 @@ record VerificationJob(StateDirectory home, InstantSource clock) implements Job 
                                     cluster.state(), LastBackup.highest(cluster, opened.address())),
                             ScratchDirectory.at(cluster.state().scratch()),
                             TransferListener.none());
-            var findings = review.run(percent, VerificationLevel.HASHKV);
-            if (!findings.ok()) {
-                var first = findings.problems().getFirst();
+            var report = check.run(percent, VerificationLevel.HASHKV);
+            if (!report.ok()) {
+                var first = report.problems().getFirst();
                 return Outcome.found(
-                        "%d objects are not what they should be, such as %s: %s"
+                        "verification found %s, starting with %s: %s"
                                 .formatted(
-                                        findings.problems().size(),
+                                        Text.count(report.problems().size(), "problem"),
                                         first.object(),
                                         first.problem()),
-                        "quorate backup verify --all --level true -c " + cluster.name());
+                        "quorate backup verify --all --level hashkv -c " + cluster.name());
             }
             return Outcome.well(
-                    "%d backups and %d segments are what they should be"
-                            .formatted(findings.verdicts().size(), findings.segments()));
+                    "verified %s and %s"
+                            .formatted(
+                                    Text.count(report.verdicts().size(), "backup"),
+                                    Text.count(report.segments(), "segment")));
         }
     }
 }

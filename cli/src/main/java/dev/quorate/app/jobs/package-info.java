@@ -1,4 +1,5 @@
-/// The scheduled jobs: snapshots, verification, pruning and drills.
+/// The scheduled jobs (snapshots, verification, pruning and drills) and the service that manages
+/// their schedules.
 @NullMarked
 package dev.quorate.app.jobs;
 

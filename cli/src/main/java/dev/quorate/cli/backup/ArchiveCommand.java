@@ -4,10 +4,11 @@ import dev.quorate.cli.command.CommandGroup;
 
 import picocli.CommandLine.Command;
 
+/// Groups the `backup archive` commands.
 @Command(
         name = "archive",
-        description = "The archive of all changes, between the snapshots and after them.",
-        footerHeading = "%nExample:%n",
-        footer = "  quorate backup archive status -c dev",
+        description = "Inspect the continuous archive of changes",
+        footerHeading = "%nExamples:%n",
+        footer = "  quorate backup archive status -c prod",
         mixinStandardHelpOptions = true)
 public final class ArchiveCommand extends CommandGroup {}

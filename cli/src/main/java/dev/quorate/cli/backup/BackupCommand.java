@@ -4,10 +4,15 @@ import dev.quorate.cli.command.CommandGroup;
 
 import picocli.CommandLine.Command;
 
+/// Groups the `backup` commands.
 @Command(
         name = "backup",
-        description = "Take backups, look at them, and remove what newer ones make unnecessary.",
-        footerHeading = "%nExample:%n",
-        footer = "  quorate backup now -c dev",
+        description = "Create, inspect, verify and prune backups",
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  quorate backup now -c prod",
+            "  quorate backup list -c prod",
+            "  quorate backup window -c prod"
+        },
         mixinStandardHelpOptions = true)
 public final class BackupCommand extends CommandGroup {}

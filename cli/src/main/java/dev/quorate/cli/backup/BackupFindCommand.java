@@ -1,17 +1,13 @@
 package dev.quorate.cli.backup;
 
-import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.KeyHistoryService;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.MassDeletionDetector;
 import dev.quorate.backup.inspect.ShellText;
-import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.DurationOption;
 import dev.quorate.cli.option.HistoryRangeOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.KeyBytes;
-import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.Command;
@@ -21,86 +17,76 @@ import picocli.CommandLine.Option;
 import java.io.IOException;
 import java.time.Duration;
 
+/// Finds deletions in the key history.
 @Command(
         name = "find",
         description = {
-            "Find when keys were deleted, and the last revision before.",
-            "Deletions of one group of keys that follow each other shortly are one burst."
+            "Find when keys were deleted and the revision to restore",
+            "Deletions of related keys in quick succession are reported as one burst. Exits with"
+                    + " code 3 if part of the history is missing."
         },
         footer = {
-            "  quorate backup find -c dev --deleted /registry/pods/ --since now-2h",
-            "  quorate backup find -c dev --deleted / --at-least 100"
+            "  quorate backup find -c prod --deleted /registry/pods/ --since now-2h",
+            "  quorate backup find -c prod --deleted / --at-least 100"
         })
-public final class BackupFindCommand extends BaseCommand {
+public final class BackupFindCommand extends RepositoryCommand {
     @Option(
             names = "--deleted",
             paramLabel = "PREFIX",
             required = true,
             converter = KeyBytes.Option.class,
-            description = "Deletions of keys that begin so; \\xNN is a byte, '' means all keys.")
+            description =
+                    "Find deleted keys with this prefix. Use '' for all keys, \\xNN for a byte.")
     private KeyBytes deleted = new KeyBytes(new byte[0]);
 
     @Option(
             names = "--at-least",
             paramLabel = "N",
-            description = "Leave out bursts with fewer deletions (default: 1).")
+            description = "Show only bursts of at least N deletions (default: 1).")
     private long deletionsMin = 1;
 
     @Option(
-            names = "--apart",
+            names = "--quiet-period",
             paramLabel = "DURATION",
             converter = DurationOption.class,
-            description = "So long without a deletion parts two bursts (default: 10s).")
-    private Duration apart = Duration.ofSeconds(10);
+            description = "End a burst after this long without a deletion (default: 10s).")
+    private Duration quietPeriod = Duration.ofSeconds(10);
 
     @Option(
             names = "--limit",
             paramLabel = "N",
-            description = "Show only the N bursts with the most deletions (default: 50).")
+            description = "Show only the N largest bursts (default: 50).")
     private int limit = 50;
 
-    @Mixin private HistoryRangeOptions past;
-    @Mixin private ClusterOption option;
-    @Mixin private StoreOptions store;
+    @Mixin private HistoryRangeOptions range;
     @Mixin private IdentityOption identity;
-    @Mixin private OutputOptions output;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (deletionsMin < 1 || limit < 1) {
-            throw usageError("--at-least and --limit need at least 1");
+            throw usageError("--at-least and --limit must be at least 1");
         }
         var keys = new KeyScope.Prefix(deleted.bytes());
-        var now = app().clock().instant();
-        var query = past.query(keys, now, spec.commandLine()).deletions();
+        var query = range.query(keys, app().clock().instant(), spec.commandLine());
         var terminal = terminal();
-        try (var scope =
-                        BackupScope.named(app(), option.name, store.address(spec.commandLine()))
-                                .openedBy(identity.identities());
-                var progress = terminal.transfer()) {
-            scope.tellTrust(terminal);
-            var bursts = new MassDeletionDetector(apart, deletionsMin, limit);
-            var history = scope.history(progress);
-            history.read(query, bursts);
-            progress.close();
-            var several = history.timeline().chapters().size() > 1;
-            var view =
-                    new MassDeletionView(
-                            scope.name(),
-                            scope.living(),
-                            bursts.found(),
-                            bursts,
-                            several,
-                            ShellText.behind(store.arguments())
-                                    + ShellText.behind(identity.arguments()));
+        try (var scope = openForReading().openedBy(identity.identities())) {
+            var detector = new MassDeletionDetector(quietPeriod, deletionsMin, limit);
+            var options =
+                    ShellText.behind(store.arguments()) + ShellText.behind(identity.arguments());
+            var found =
+                    new KeyHistoryService(scope).findDeletions(query, detector, options, terminal);
             if (output.format.document()) {
-                terminal.data(view.document(), output.format);
+                terminal.data(found, output.format);
             } else {
-                terminal.data(view.table());
-                view.notes(keys.text()).forEach(terminal::note);
+                terminal.data(
+                        MassDeletionView.table(found),
+                        "No deletions found for %s.".formatted(keys.text()));
             }
-            BackupLogCommand.tellEnd(terminal, history);
-            return bursts.missing().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
+            found.newest().map(KeyEventView::historyEnd).ifPresent(terminal::note);
+            if (!output.format.document()) {
+                MassDeletionView.notes(found).forEach(terminal::note);
+            }
+            return found.gaps().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
         }
     }
 }

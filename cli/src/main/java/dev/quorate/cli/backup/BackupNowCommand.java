@@ -1,130 +1,62 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.OperatorException;
-import dev.quorate.Text;
-import dev.quorate.app.AppContext;
-import dev.quorate.app.BuildVersion;
-import dev.quorate.app.backup.BackupScope;
-import dev.quorate.backup.capture.SnapshotBackup;
-import dev.quorate.backup.catalog.Backup;
-import dev.quorate.backup.format.SignatureStatus;
-import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.command.Terminal;
-import dev.quorate.cli.option.ClusterOption;
-import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.app.backup.BackupService;
 import dev.quorate.cli.option.WaitOptions;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.LockManager.Role;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 import java.io.IOException;
 
+/// Takes a backup.
 @Command(
         name = "now",
         description = {
-            "Take a backup: a snapshot of a healthy follower, checked, stored, read back and"
-                    + " signed.",
-            "It counts from the moment that its manifest is in the store; until then there is none."
+            "Take a backup",
+            "Takes a snapshot, preferably from a healthy follower, then verifies it, uploads it,"
+                + " reads it back and signs it. The backup exists only once its manifest is in the"
+                + " store."
         },
-        footer = "  quorate backup now -c dev --store s3://etcd-backups/prod")
-public final class BackupNowCommand extends BaseCommand {
-    @Mixin private ClusterOption option;
-    @Mixin private StoreOptions store;
+        footer = {
+            "  quorate backup now -c prod",
+            "  quorate backup now -c prod --store s3://etcd-backups"
+        })
+public final class BackupNowCommand extends RepositoryCommand {
     @Mixin private WaitOptions waiting;
-    @Mixin private OutputOptions output;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
         try (var _ =
                         terminal.interruptible(
-                                "There is no new backup unless all of it was stored; earlier ones"
-                                        + " are as they were.");
-                var scope =
-                        BackupScope.required(
-                                app(), option.required(), store.address(spec.commandLine()))) {
-            var cluster = scope.cluster().orElseThrow();
-            AppContext.requireNotDestroyed(cluster);
-            if (cluster.spec().backup().recipients().isEmpty()
-                    && scope.address() instanceof StoreAddress.S3 s3
-                    && s3.options().inTheClear()) {
-                terminal.note(
-                        "warning: the backup goes to its store unencrypted by http: name an https"
-                            + " endpoint, or backup.encryption.recipients in the specification");
+                                "No backup was created unless the upload completed. Existing"
+                                        + " backups are unchanged.");
+                var scope = openForWriting()) {
+            var service = new BackupService(app(), scope);
+            var created = service.create(caller(), waiting.patience(), terminal);
+            var backup = created.backup();
+            created.warnings().forEach(text -> terminal.note("warning: " + text));
+            created.storeCaveats().forEach(text -> terminal.note("warning: " + text));
+            backup.suspicions()
+                    .forEach(text -> terminal.note("warning: the backup is suspect: " + text));
+            terminal.print(
+                    backup, output.format, _ -> BackupView.summary(backup).forEach(terminal::data));
+            var suspect = backup.source().manifest().suspect();
+            if (suspect) {
+                suggestOlderBackup(service, scope.name());
             }
-            var environment = environment();
-            try (var hold =
-                            cluster.lock(
-                                    Role.BACKUP,
-                                    "backup now -c " + cluster.name(),
-                                    caller().user(),
-                                    waiting.patience());
-                    var progress = terminal.transfer()) {
-                var captured =
-                        new SnapshotBackup(
-                                        cluster,
-                                        scope.backups(),
-                                        BuildVersion.read(),
-                                        environment.clock(),
-                                        progress)
-                                .run(hold, scope.address());
-                progress.close();
-                var manifest = captured.manifest();
-                var view =
-                        new BackupView(
-                                new Backup(
-                                        manifest,
-                                        new SignatureStatus.Signed(scope.trusted().orElseThrow()),
-                                        captured.proof(),
-                                        false),
-                                scope);
-                captured.warnings().forEach(text -> terminal.note("warning: " + text));
-                scope.store()
-                        .capabilities()
-                        .caveats()
-                        .forEach(text -> terminal.note("warning: " + text));
-                manifest.suspicions().forEach(text -> terminal.note("suspect: " + text));
-                if (output.format.document()) {
-                    terminal.data(view.document(), output.format);
-                } else {
-                    terminal.data(
-                            "backup %s: revision %d, %d keys, %s stored as %s, %s"
-                                    .formatted(
-                                            manifest.id(),
-                                            manifest.revision(),
-                                            manifest.keys(),
-                                            Text.size(manifest.raw().bytes()),
-                                            Text.size(manifest.stored().bytes()),
-                                            view.backup().level().text()));
-                    terminal.data("  " + view.location());
-                }
-                if (manifest.suspect()) {
-                    adviseAnother(scope, terminal);
-                }
-                return manifest.suspect() || !captured.warnings().isEmpty()
-                        ? ExitCode.WARNINGS
-                        : ExitCode.DONE;
-            }
+            return suspect || !created.warnings().isEmpty() ? ExitCode.WARNINGS : ExitCode.DONE;
         }
     }
 
-    private void adviseAnother(BackupScope scope, Terminal terminal) {
-        terminal.note("Older backups are kept while the newest is suspect.");
+    private void suggestOlderBackup(BackupService service, String cluster) {
+        terminal().note("Older backups are kept while the newest is suspect.");
         try {
-            scope.backups()
-                    .catalogue()
-                    .latest(scope.trusted().orElseThrow())
-                    .ifPresent(good ->
-                            terminal.note(
-                                    store.completed(
-                                            "next:  quorate restore plan -c %s --to-snapshot %s --as NAME --local 3"
-                                                    .formatted(scope.name(), good.id()))));
-        } catch (OperatorException | IOException away) {
-            terminal.note("next:  quorate backup list -c " + scope.name());
+            service.latestGood().ifPresent(good -> suggestRestore(cluster, good.id().toString()));
+        } catch (OperatorException | IOException unreachable) {
+            suggest("quorate backup list -c " + cluster);
         }
     }
 }

@@ -3,22 +3,12 @@ package dev.quorate.cli.backup;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.app.backup.BackupScope;
-import dev.quorate.backup.retention.PrunePlan;
-import dev.quorate.backup.retention.Pruner;
-import dev.quorate.backup.retention.Pruner.Done;
-import dev.quorate.backup.retention.RetentionPlan;
-import dev.quorate.backup.retention.RetentionPolicy;
-import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.command.Terminal;
+import dev.quorate.Text;
+import dev.quorate.app.backup.PruneService;
 import dev.quorate.cli.option.ChangeOptions;
-import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.DurationOption;
-import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.cli.output.Table;
 
 import org.jspecify.annotations.Nullable;
 
@@ -28,28 +18,31 @@ import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.List;
 
+/// Removes expired backups and archive segments.
 @Command(
         name = "prune",
         description = {
-            "Remove backups that newer ones make unnecessary, and segments of the archive from"
-                    + " before the window. The plan comes first.",
-            "The newest verified one of each lineage always stays, and only verified ones count."
+            "Remove expired backups and archive segments",
+            "Shows the plan and asks for confirmation. Only verified backups count toward"
+                    + " retention, and the newest verified backup of each lineage is always kept."
         },
-        footer = "  quorate backup prune -c dev --keep 7 --window 14d --dry-run")
-public final class BackupPruneCommand extends BaseCommand {
+        footer = {
+            "  quorate backup prune -c prod --dry-run",
+            "  quorate backup prune -c prod --keep 7 --window 14d"
+        })
+public final class BackupPruneCommand extends RepositoryCommand {
     @Option(
             names = "--keep",
             paramLabel = "N",
-            description =
-                    "So many of the newest verified ones stay (default: the specification's).")
+            description = "Keep the newest N verified backups (default: from the spec).")
     private @Nullable Integer keep;
 
     @Option(
             names = "--window",
             paramLabel = "DURATION",
-            description = "Younger ones stay, such as 14d (default: the specification's).",
+            description = "Recovery window to keep, such as 14d (default: from the spec).",
             converter = DurationOption.class)
     private @Nullable Duration window;
 
@@ -57,111 +50,122 @@ public final class BackupPruneCommand extends BaseCommand {
             names = "--confirm",
             paramLabel = "NAME",
             description =
-                    "The cluster's name once more, where the window of its specification shrinks.")
+                    "Cluster name, to confirm a prune that shortens the spec's recovery window.")
     private @Nullable String confirm;
 
-    @Mixin private ClusterOption option;
-    @Mixin private StoreOptions store;
     @Mixin private ChangeOptions change;
-    @Mixin private OutputOptions output;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var terminal = terminal();
         if (keep != null && keep < 1) {
-            throw usageError("--keep: at least 1");
+            throw usageError("--keep must be at least 1");
         }
-        try (var scope =
-                BackupScope.required(app(), option.required(), store.address(spec.commandLine()))) {
-            var cluster = scope.cluster().orElseThrow();
-            scope.backups()
-                    .refuseOthers(cluster.record().uid(), cluster.pki().signer().verifyingKey());
-            var command = "backup prune -c " + cluster.name();
-            var retention = retention(scope);
-            var plan = plan(retention, terminal);
-            var view = view(plan, cluster);
-            if (change.dryRun) {
-                view.show(terminal, output, Optional.empty());
-                return ExitCode.DONE;
+        try (var scope = openForWriting()) {
+            var service = new PruneService(app(), scope);
+            var plan = service.plan(keep, window, terminal());
+            var result = plan.unapplied(change.dryRun);
+            if (!change.dryRun && !plan.details().nothingToDo()) {
+                printPlan(plan);
+                confirm(plan, scope.name());
+                result = service.apply(plan, caller(), change.lockTimeout(), terminal());
             }
-            if (plan.nothingToDo()) {
-                view.show(terminal, output, Optional.of(Done.NOTHING));
-                return ExitCode.DONE;
-            }
-            view.print(terminal, output.format);
-            // Nobody's backup waits for an answer.
-            ask(view, cluster.name(), terminal);
-            var person = caller().user();
-            try (var hold = cluster.lock(Role.BACKUP, command, person, change.lockTimeout());
-                    var _ = terminal.task("removing what is no longer needed")) {
-                var done = retention.carryOutShown(plan, hold::check);
-                view.show(terminal, output, Optional.of(done));
-                return ExitCode.DONE;
-            }
+            terminal().print(result, output.format, done -> printResult(plan, done));
+            return ExitCode.DONE;
         }
     }
 
-    private static PrunePlan plan(Pruner retention, Terminal terminal) throws IOException {
-        try (var _ = terminal.task("reading what the store has")) {
-            return retention.plan();
-        }
-    }
-
-    private PruneView view(PrunePlan plan, Cluster cluster) throws IOException {
-        var now = app().clock().instant();
-        return new PruneView(plan, plan.lostOf(promised(cluster), now));
-    }
-
-    /// By what the specification says, whatever the options do.
-    public static RetentionPolicy promised(Cluster cluster) throws IOException {
-        var settings = cluster.spec().backup().retention();
-        return new RetentionPolicy(
-                settings.keep(), settings.window(), settings.daily(), settings.weekly());
-    }
-
-    private Pruner retention(BackupScope scope) throws IOException {
-        var cluster = scope.cluster().orElseThrow();
-        var promised = promised(cluster);
-        var policy =
-                new RetentionPolicy(
-                        keep == null ? promised.keep() : keep,
-                        window == null ? promised.window() : window,
-                        promised.daily(),
-                        promised.weekly());
-        return new Pruner(
-                scope.backups(), scope.log(), cluster.pki().signer(), policy, app().clock());
-    }
-
-    private void ask(PruneView view, String cluster, Terminal terminal) throws IOException {
-        var plan = view.plan();
-        if (!view.lost().isEmpty()) {
-            terminal.confirmByName(
-                    change,
-                    confirm,
-                    cluster,
-                    "This takes restore points away that the specification of %s promises."
-                            .formatted(cluster));
+    private void confirm(PruneService.Plan plan, String cluster) throws IOException {
+        if (!plan.lost().isEmpty()) {
+            terminal()
+                    .confirmByName(
+                            change,
+                            confirm,
+                            cluster,
+                            "This removes restore points inside the recovery window in the spec of %s."
+                                    .formatted(cluster));
             return;
         }
-        refuseTooMuch(plan.backups(), terminal);
-        terminal.confirm(
-                change,
-                "Remove %d backups, %d segments and %d objects without a manifest for good"
-                        .formatted(
-                                plan.backups().removed().size(),
-                                plan.log().removed().size(),
-                                plan.orphans().size()));
-    }
-
-    private void refuseTooMuch(RetentionPlan plan, Terminal terminal) {
-        if (plan.removesMoreThanHalf() && !change.yes) {
+        var details = plan.details();
+        var backups = details.backups();
+        if (backups.removesMoreThanHalf() && !change.yes) {
             throw new OperatorException(
                     Failure.REFUSED,
                     ErrorCode.PRUNES_MORE_THAN_HALF,
-                    "%d of %d backups would be removed at once"
-                            .formatted(plan.removed().size(), plan.verdicts().size()),
+                    "refusing to remove more than half of the backups (%d of %d) without --yes"
+                            .formatted(backups.removed().size(), backups.verdicts().size()),
                     "Nothing was changed.",
-                    "when that is meant: quorate %s --yes".formatted(terminal.typed()));
+                    "quorate %s --yes".formatted(terminal().typed()));
+        }
+        terminal()
+                .confirm(
+                        change,
+                        "Permanently remove %s, %s and %s"
+                                .formatted(
+                                        Text.count(backups.removed().size(), "backup"),
+                                        Text.count(details.log().removed().size(), "segment"),
+                                        Text.count(details.orphans().size(), "incomplete upload")));
+    }
+
+    private void printPlan(PruneService.Plan plan) {
+        var terminal = terminal();
+        var details = plan.details();
+        var table =
+                new Table("BACKUP", "REVISION", "STORED", "ACTION", "REASON")
+                        .fitting(output.format, "REASON");
+        for (var verdict : details.backups().verdicts()) {
+            var manifest = details.backup(verdict).manifest();
+            table.row(
+                    manifest.id().toString(),
+                    Long.toString(manifest.revision()),
+                    Text.size(manifest.stored().bytes()),
+                    verdict.kept() ? "keep" : "remove",
+                    verdict.reason());
+        }
+        (table.isEmpty() ? List.of("No backups found.") : table.lines()).forEach(terminal::note);
+        for (var lineage : details.log().lineages()) {
+            terminal.note(
+                    "Archive of lineage %s: keep %s, remove %d (%s): %s"
+                            .formatted(
+                                    lineage.lineage(),
+                                    Text.count(lineage.kept(), "segment"),
+                                    lineage.removed().size(),
+                                    Text.size(lineage.removedBytes()),
+                                    lineage.reason()));
+        }
+        for (var orphan : details.orphans()) {
+            terminal.note(
+                    "Remove incomplete upload %s (%s, no manifest since %s)"
+                            .formatted(
+                                    orphan.data(),
+                                    Text.size(orphan.bytes()),
+                                    Text.time(orphan.modified())));
+        }
+        for (var lost : plan.lost()) {
+            terminal.note(
+                    "warning: %s would be lost from the spec's recovery window"
+                            .formatted(lost.text()));
+        }
+    }
+
+    private void printResult(PruneService.Plan plan, PruneService.Result result) {
+        var total = Text.count(result.kept().size() + result.removed().size(), "backup");
+        if (result.dryRun()) {
+            printPlan(plan);
+            var segments = Text.count(plan.details().log().removed().size(), "segment");
+            terminal()
+                    .data(
+                            "Would remove %d of %s and %s. Nothing was changed."
+                                    .formatted(result.removed().size(), total, segments));
+        } else {
+            var done = result.done();
+            terminal()
+                    .data(
+                            "Removed %d of %s and %s, freed %s"
+                                    .formatted(
+                                            done.backups().size(),
+                                            total,
+                                            Text.count(done.segments(), "segment"),
+                                            Text.size(done.bytes())));
         }
     }
 }

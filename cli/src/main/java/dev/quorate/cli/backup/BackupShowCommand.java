@@ -1,19 +1,11 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.OperatorException;
-import dev.quorate.app.backup.BackupScope;
-import dev.quorate.backup.catalog.Manifest;
-import dev.quorate.backup.inspect.ContentReader;
+import dev.quorate.app.backup.BackupContents;
+import dev.quorate.app.backup.BackupService;
 import dev.quorate.backup.inspect.PathDepth;
-import dev.quorate.backup.inspect.SnapshotContents;
-import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.cli.command.AfterOutputException;
-import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.command.Terminal;
-import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.IdentityOption;
-import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.Command;
@@ -22,109 +14,85 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.util.Optional;
 
+/// Shows the metadata and contents of a backup.
 @Command(
         name = "show",
         description = {
-            "Show everything that is known of one backup, and what is in it: counts and sizes by"
-                    + " prefix, the largest keys, leases, users.",
-            "For that its data is brought here and checked; without --identity an encrypted one"
-                    + " shows its manifest alone."
+            "Show a backup's metadata and contents",
+            "Downloads and checks the snapshot to report key counts and sizes by prefix, the"
+                    + " largest keys, leases and users. For an encrypted backup without --identity,"
+                    + " only the manifest is shown."
         },
         footer = {
-            "  quorate backup show 20260102T0304 -c dev",
-            "  quorate backup show 20260102T0304 -c dev --depth 3 --top 50"
+            "  quorate backup show 20260102T0304 -c prod",
+            "  quorate backup show 20260102T0304 -c prod --depth 3 --top 50"
         })
-public final class BackupShowCommand extends BaseCommand {
-    @Parameters(paramLabel = "ID", description = "The backup; the beginning of its id will do.")
+public final class BackupShowCommand extends RepositoryCommand {
+    @Parameters(paramLabel = "ID", description = ID_HELP)
     private String id = "";
 
     @Option(
             names = "--depth",
             paramLabel = "N",
             description =
-                    "Count by the first N parts of a key between its slashes (default: the kind of"
-                            + " object for keys of Kubernetes, else 1).")
+                    "Group keys by their first N path components (default: by resource type for"
+                            + " Kubernetes keys, otherwise 1).")
     private int depth;
 
     @Option(
             names = "--top",
             paramLabel = "N",
-            description = "So many prefixes and keys (default: 20).")
+            description = "Number of prefixes and keys to show (default: 20).")
     private int top = 20;
 
-    @Option(names = "--manifest", description = "Do not look inside: fetch nothing.")
+    @Option(
+            names = "--manifest",
+            description = "Show only the manifest, without downloading the snapshot.")
     private boolean manifestOnly;
 
-    @Mixin private ClusterOption option;
-    @Mixin private StoreOptions store;
     @Mixin private IdentityOption identity;
-    @Mixin private OutputOptions output;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (depth < 0 || depth > PathDepth.PARTS_MAX || top < 1) {
             throw usageError(
-                    "--depth is from 0 to %d, --top at least 1".formatted(PathDepth.PARTS_MAX));
+                    "--depth must be between 0 and %d, and --top at least 1"
+                            .formatted(PathDepth.PARTS_MAX));
         }
         var terminal = terminal();
-        try (var scope =
-                BackupScope.named(app(), option.name, store.address(spec.commandLine()))
-                        .openedBy(identity.identities())) {
-            scope.tellTrust(terminal);
-            var view = new BackupView(scope.find(id), scope);
+        try (var scope = openForReading().openedBy(identity.identities())) {
+            var service = new BackupService(app(), scope);
+            var backup = service.find(id);
+            // The manifest is printed even if the snapshot turns out to be unreadable.
             if (!output.format.document()) {
-                view.lines().forEach(terminal::data);
+                BackupView.lines(backup).forEach(terminal::data);
             }
-            Optional<ContentView> contents;
+            Optional<BackupContents> contents;
             try {
-                contents = contents(scope, view.backup().manifest(), terminal);
-            } catch (OperatorException unusable) {
+                contents =
+                        manifestOnly
+                                ? Optional.empty()
+                                : service.contents(backup, depth, top, terminal);
+            } catch (OperatorException e) {
                 if (!output.format.document()) {
-                    throw unusable;
+                    throw e;
                 }
-                terminal.data(view.document().with("contents", null), output.format);
-                throw new AfterOutputException(unusable);
+                terminal.data(new BackupService.Details(backup, Optional.empty()), output.format);
+                throw new AfterOutputException(e);
             }
-            if (output.format.document()) {
-                terminal.data(
-                        view.document()
-                                .with("contents", contents.map(ContentView::document).orElse(null)),
-                        output.format);
-            } else {
-                contents.ifPresent(inside -> inside.lines().forEach(terminal::data));
-            }
+            terminal.print(
+                    new BackupService.Details(backup, contents),
+                    output.format,
+                    this::printContents);
             return ExitCode.DONE;
         }
     }
 
-    private Optional<ContentView> contents(BackupScope scope, Manifest manifest, Terminal terminal)
-            throws IOException, InterruptedException {
-        if (manifestOnly) {
-            return Optional.empty();
-        }
-        if (!scope.backups().openable(manifest)) {
-            terminal.note("It is encrypted: --identity FILE shows what is in it.");
-            return Optional.empty();
-        }
-        return Optional.of(new ContentView(read(scope, manifest, terminal), top));
-    }
-
-    private SnapshotContents read(BackupScope scope, Manifest manifest, Terminal terminal)
-            throws IOException, InterruptedException {
-        var scratch = scope.scratch();
-        scratch.require(manifest.raw().bytes());
-        var file = scratch.file();
-        try (var progress = terminal.transfer()) {
-            scope.backups().fetch(manifest, file, progress);
-            progress.begun("looking inside " + manifest.id(), 0);
-            try (var snapshot = SnapshotFile.open(file)) {
-                return ContentReader.read(snapshot, new PathDepth(depth), top);
-            }
-        } finally {
-            Files.deleteIfExists(file);
-        }
+    private void printContents(BackupService.Details details) {
+        details.contents()
+                .ifPresent(contents ->
+                        new ContentView(contents, top).lines().forEach(terminal()::data));
     }
 }

@@ -1,26 +1,13 @@
 package dev.quorate.cli.backup;
 
-import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
-import dev.quorate.OperatorException;
-import dev.quorate.app.BuildVersion;
-import dev.quorate.app.backup.BackupScope;
-import dev.quorate.backup.catalog.Backup;
-import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.Text;
+import dev.quorate.app.backup.Revisions;
+import dev.quorate.app.backup.VerifyService;
 import dev.quorate.backup.format.VerificationLevel;
-import dev.quorate.backup.verify.RepositoryCheck;
-import dev.quorate.backup.verify.RepositoryCheck.Known;
-import dev.quorate.backup.verify.VerificationReport;
-import dev.quorate.backup.verify.VerifyOptions;
-import dev.quorate.certs.SigningKey;
-import dev.quorate.certs.VerifyingKey;
-import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.command.Terminal;
-import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.IdentityOption;
-import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.cli.output.Table;
 
 import org.jspecify.annotations.Nullable;
 
@@ -32,34 +19,33 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 
 import java.io.IOException;
-import java.util.Optional;
 import java.util.regex.Pattern;
 
+/// Verifies backups and archive segments.
 @Command(
         name = "verify",
         description = {
-            "Read backups back from the store and hold them against what they should be.",
-            "Without an ID the newest is taken. Any mismatch exits with 13, and says which object,"
-                    + " where, and what cannot be brought back because of it."
+            "Verify backups and the archive",
+            "Reads the data back from the store. By default, verifies the newest backup. On a"
+                    + " mismatch, reports the object, the location and the revisions that cannot be"
+                    + " restored, and exits with code 13."
         },
-        footer = "  quorate backup verify --all --level stored -c dev")
-public final class BackupVerifyCommand extends BaseCommand {
-    private static final int WHOLE = 100;
+        footer = {
+            "  quorate backup verify -c prod",
+            "  quorate backup verify -c prod --all --level checksum",
+            "  quorate backup verify -c prod --share 10%% --level hashkv"
+        })
+public final class BackupVerifyCommand extends RepositoryCommand {
+    private static final int ALL_PERCENT = 100;
 
-    /// The levels that can be asked for.
-    enum Wanted {
-        STORED(VerificationLevel.CHECKSUM),
-        SOUND(VerificationLevel.STRUCTURE),
-        TRUE(VerificationLevel.HASHKV);
-
-        private final VerificationLevel level;
-
-        Wanted(VerificationLevel level) {
-            this.level = level;
-        }
+    /// The levels that can be requested. Only a drill reaches `restored`.
+    enum Level {
+        CHECKSUM,
+        STRUCTURE,
+        HASHKV
     }
 
-    /// A whole percentage: `10%`.
+    /// Parses a whole percentage such as `10%`.
     static final class Percentage implements ITypeConverter<Integer> {
         private static final Pattern FORM = Pattern.compile("([1-9]\\d?|100)%?");
 
@@ -68,140 +54,114 @@ public final class BackupVerifyCommand extends BaseCommand {
             var form = FORM.matcher(text);
             if (!form.matches()) {
                 throw new TypeConversionException(
-                        "'%s' is no share; write 1%% to 100%%, for example 10%%".formatted(text));
+                        "'%s' is not a whole percentage between 1%% and 100%%".formatted(text));
             }
             return Integer.valueOf(form.group(1));
         }
     }
 
-    @Parameters(
-            paramLabel = "ID",
-            arity = "0..1",
-            description = "The backup; the beginning of its id will do.")
+    @Parameters(paramLabel = "ID", arity = "0..1", description = ID_HELP)
     private @Nullable String id;
 
-    @Option(
-            names = "--all",
-            description = "Every backup of the cluster, and every segment of its archive.")
+    @Option(names = "--all", description = "Verify every backup and every archive segment.")
     private boolean all;
 
     @Option(
             names = "--share",
             paramLabel = "PERCENT",
             converter = Percentage.class,
-            description = {
-                "So much of all that is stored, for example 10%%: what was not looked at for",
-                "longest, so that all of it has its turn."
-            })
+            description =
+                    "Verify this share of the stored data, such as 10%%, least recently verified"
+                            + " first.")
     private @Nullable Integer share;
 
     @Option(
             names = "--level",
             paramLabel = "LEVEL",
             description = {
-                "STORED reads the bytes back and compares their checksum; SOUND also walks through",
-                "the file: structure, revision, counts; TRUE also compares it, with the changes",
-                "behind it, with what members of the living cluster said (default:"
-                        + " ${DEFAULT-VALUE})."
+                "checksum: compare the checksum of the stored bytes.",
+                "structure (default): also check the database structure, revision and key counts.",
+                "hashkv: also compare the snapshot and later changes with the HashKV values that"
+                        + " the cluster reported."
             })
-    private Wanted wanted = Wanted.SOUND;
+    private Level level = Level.STRUCTURE;
 
-    @Mixin private ClusterOption option;
-    @Mixin private StoreOptions store;
     @Mixin private IdentityOption identity;
-    @Mixin private OutputOptions output;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var terminal = terminal();
         if ((id != null ? 1 : 0) + (all ? 1 : 0) + (share != null ? 1 : 0) > 1) {
-            throw usageError("of an ID, --all and --share only one can be given");
+            throw usageError("ID, --all and --share are mutually exclusive");
         }
-        try (var scope =
-                BackupScope.named(app(), option.name, store.address(spec.commandLine()))
-                        .openedBy(identity.identities())) {
-            scope.tellTrust(terminal);
-            var findings = look(scope, terminal);
-            var view = new VerificationView(findings, scope.name(), store, all || share != null);
-            if (output.format.document()) {
-                terminal.data(view.document(), output.format);
-            } else {
-                view.print(terminal);
-            }
-            return findings.ok() ? ExitCode.DONE : Failure.MISMATCH.exitCode();
+        try (var scope = openForReading().openedBy(identity.identities())) {
+            var service = new VerifyService(app(), scope);
+            var requested = VerificationLevel.valueOf(level.name());
+            var result =
+                    all || share != null
+                            ? service.verifyRepository(
+                                    share == null ? ALL_PERCENT : share, requested, terminal())
+                            : service.verifyBackup(id, requested, terminal());
+            terminal().print(result, output.format, _ -> print(result, scope.name()));
+            return result.report().ok() ? ExitCode.DONE : Failure.MISMATCH.exitCode();
         }
     }
 
-    private VerificationReport look(BackupScope scope, Terminal terminal)
-            throws IOException, InterruptedException {
-        var trusted = trusted(scope);
-        var prover = prover(scope);
-        if (prover.isEmpty() && scope.cluster().isPresent()) {
+    private void print(VerifyService.Result result, String cluster) {
+        var terminal = terminal();
+        var report = result.report();
+        var table = new Table("ID", "REVISION", "LEVEL", "RESULT");
+        for (var verdict : report.verdicts()) {
+            var failure = verdict.level().verified() ? "MISMATCH" : "CORRUPT";
+            table.row(
+                    verdict.backup().id().toString(),
+                    Long.toString(verdict.backup().manifest().revision()),
+                    verdict.level().text(),
+                    verdict.ok() ? "ok" : failure);
+        }
+        terminal.data(table, "No backups were checked.");
+        if (all || share != null) {
+            terminal.data(
+                    "Checked %s and %s (%s)"
+                            .formatted(
+                                    Text.count(report.verdicts().size(), "backup"),
+                                    Text.count(result.segments(), "segment"),
+                                    Text.size(result.bytes())));
+        }
+        for (var item : result.items()) {
+            item.note()
+                    .ifPresent(note ->
+                            terminal.note(
+                                    "Backup %s reached only level %s: %s"
+                                            .formatted(
+                                                    item.id(),
+                                                    item.level(),
+                                                    Text.printable(note))));
+        }
+        for (var problem : report.problems()) {
+            terminal.note("%s: %s".formatted(problem.object(), Text.printable(problem.problem())));
+            Revisions.of(problem.affected())
+                    .forEach(lost ->
+                            terminal.note("  %s cannot be restored".formatted(lost.text())));
+        }
+        for (var pending : result.pendingRevisions()) {
             terminal.note(
-                    "What is found is told and not kept: %s is another user's, or a newer Quorate's"
-                            .formatted(scope.home().root()));
+                    "warning: %s cannot be restored until the base snapshot is uploaded"
+                            .formatted(pending.text()));
+            suggest("quorate backup archive status -c " + cluster);
         }
-        try (var progress = terminal.transfer()) {
-            var review =
-                    new RepositoryCheck(
-                            scope.backups(),
-                            scope.log(),
-                            trusted,
-                            new VerifyOptions(prover, BuildVersion.read(), app().clock(), () -> {}),
-                            known(scope),
-                            scope.scratch(),
-                            progress);
-            if (all || share != null) {
-                var findings = review.run(share == null ? WHOLE : share, wanted.level);
-                // An empty copy is no sound one.
-                if (findings.ok() && findings.verdicts().isEmpty() && findings.segments() == 0) {
-                    throw noBackup(scope);
-                }
-                return findings;
-            }
-            return review.one(chosen(scope, scope.catalogue()), wanted.level);
+        if (report.ok()) {
+            return;
         }
-    }
-
-    private Backup chosen(BackupScope scope, Catalog catalogue) {
-        if (id != null) {
-            return catalogue.find(id, scope.trusted());
+        if (result.newestGood().isPresent()) {
+            terminal.note(
+                    "The newest backup without a known problem is %s."
+                            .formatted(result.newestGood().get()));
+            suggestRestore(cluster, result.newestGood().get());
+        } else {
+            terminal.note(
+                    "There is no good backup. If the cluster is down, use another copy of the"
+                            + " store.");
+            suggest("quorate backup now -c " + cluster);
         }
-        return catalogue.newest(trusted(scope)).orElseThrow(() -> noBackup(scope));
-    }
-
-    private static OperatorException noBackup(BackupScope scope) {
-        return new OperatorException(
-                Failure.NOT_FOUND,
-                ErrorCode.NO_BACKUP,
-                "cluster %s has no backup in %s".formatted(scope.name(), scope.address()),
-                "Nothing was changed.",
-                "quorate backup now -c " + scope.name());
-    }
-
-    private static VerifyingKey trusted(BackupScope scope) {
-        return scope.trusted()
-                .orElseThrow(() ->
-                        new OperatorException(
-                                Failure.WRONG_KEY,
-                                ErrorCode.NO_SIGNER,
-                                "nothing in %s says who signs for cluster %s"
-                                        .formatted(scope.address(), scope.name()),
-                                "Nothing was changed.",
-                                "look at the manifests: quorate backup list -c " + scope.name()));
-    }
-
-    /// The key that signs what the look finds; a manager that does not know the cluster has none.
-    /// Nor has one who may not write to its home: in a directory store, too, the daemon could not
-    /// read what another user has left there.
-    private static Optional<SigningKey> prover(BackupScope scope) throws IOException {
-        var cluster = scope.cluster().filter(known -> known.state().writable());
-        return cluster.isPresent() ? Optional.of(cluster.get().pki().signer()) : Optional.empty();
-    }
-
-    private static Known known(BackupScope scope) throws IOException {
-        return scope.cluster().isPresent()
-                ? Known.of(scope.cluster().get().state(), scope.highest())
-                : Known.NOTHING;
     }
 }

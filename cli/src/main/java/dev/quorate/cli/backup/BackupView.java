@@ -1,12 +1,8 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.Text;
-import dev.quorate.app.backup.BackupScope;
-import dev.quorate.backup.catalog.Backup;
+import dev.quorate.app.backup.BackupInfo;
 import dev.quorate.backup.catalog.VerificationEvidence;
-import dev.quorate.backup.format.SignatureStatus;
-import dev.quorate.certs.VerifyingKey;
-import dev.quorate.cli.output.Document;
 import dev.quorate.cli.output.Table;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -16,104 +12,171 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// What a backup says to a person, and to a program.
-record BackupView(Backup backup, BackupScope scope) {
-    static Table table(boolean wide) {
-        return wide
-                ? new Table(
-                        "ID",
-                        "AGE",
-                        "REVISION",
-                        "COMPACTED",
-                        "KEYS",
-                        "RAW",
-                        "STORED",
-                        "ETCD",
-                        "FROM",
-                        "LEVEL",
-                        "VERIFIED",
-                        "SIGNER",
-                        "NOTE",
-                        "LINEAGE")
-                : new Table(
-                        "ID",
-                        "AGE",
-                        "REVISION",
-                        "KEYS",
-                        "RAW",
-                        "STORED",
-                        "ETCD",
-                        "LEVEL",
-                        "SIGNER",
-                        "NOTE");
-    }
+/// Formats backups as text.
+final class BackupView {
+    private BackupView() {}
 
-    void addTo(Table table, boolean wide, Instant now) {
-        var manifest = backup.manifest();
-        var age = Text.age(Duration.between(manifest.takenAt(), now));
+    static Table table(List<BackupInfo> backups, boolean wide, Instant now) {
+        var headings =
+                new ArrayList<>(
+                        List.of(
+                                "ID",
+                                "AGE",
+                                "REVISION",
+                                "KEYS",
+                                "SIZE",
+                                "STORED",
+                                "ETCD",
+                                "VERIFIED",
+                                "SIGNER",
+                                "NOTE"));
         if (wide) {
-            table.row(
-                    backup.id().toString(),
-                    age,
-                    Long.toString(manifest.revision()),
-                    manifest.compactRevision() < 0
-                            ? "never"
-                            : Long.toString(manifest.compactRevision()),
-                    Long.toString(manifest.keys()),
-                    Text.size(manifest.raw().bytes()),
-                    Text.size(manifest.stored().bytes()),
-                    manifest.etcdVersion(),
-                    manifest.source().name(),
-                    backup.level().text(),
-                    Text.time(provenAt()),
-                    signer(),
-                    note(),
-                    backup.lineage().text());
-        } else {
-            table.row(
-                    backup.id().toString(),
-                    age,
-                    Long.toString(manifest.revision()),
-                    Long.toString(manifest.keys()),
-                    Text.size(manifest.raw().bytes()),
-                    Text.size(manifest.stored().bytes()),
-                    manifest.etcdVersion(),
-                    backup.level().text(),
-                    signer(),
-                    note());
+            headings.addAll(List.of("VERIFIED AT", "COMPACTED", "MEMBER", "LINEAGE"));
         }
+        var table = new Table(headings.toArray(String[]::new));
+        for (var backup : backups) {
+            var cells =
+                    new ArrayList<>(
+                            List.of(
+                                    backup.id(),
+                                    Text.age(Duration.between(backup.takenAt(), now)),
+                                    Long.toString(backup.revision()),
+                                    Long.toString(backup.keys()),
+                                    Text.size(backup.rawBytes()),
+                                    Text.size(backup.storedBytes()),
+                                    backup.etcdVersion(),
+                                    backup.verification().level(),
+                                    backup.signer(),
+                                    note(backup)));
+            if (wide) {
+                var compacted =
+                        backup.compactRevision() < 0
+                                ? "never"
+                                : Long.toString(backup.compactRevision());
+                cells.addAll(
+                        List.of(
+                                Text.time(backup.verification().at()),
+                                compacted,
+                                backup.sourceMember(),
+                                backup.lineage()));
+            }
+            table.row(cells.toArray(String[]::new));
+        }
+        return table;
     }
 
-    /// Whose signature the manifest has, seen from here.
-    String signer() {
-        return switch (backup.signing()) {
-            case SignatureStatus.Signed(var key) ->
-                    scope.trusted().filter(key::equals).isPresent() ? "own" : "other";
-            case SignatureStatus.Unsigned _ -> "none";
-            case SignatureStatus.Forged _ -> "forged";
-        };
-    }
-
-    private String note() {
+    private static String note(BackupInfo backup) {
         var notes = new ArrayList<String>();
         if (backup.held()) {
             notes.add("held");
         }
-        if (backup.manifest().suspect()) {
+        if (backup.source().manifest().suspect()) {
             notes.add("suspect");
         }
         return String.join(",", notes);
     }
 
-    /// When the level was earned that it has.
-    private Instant provenAt() {
-        return backup.provenAt(backup.level());
+    /// Returns the result lines for a new backup.
+    static List<String> summary(BackupInfo backup) {
+        var verified =
+                switch (backup.source().level()) {
+                    case DAMAGED -> "FAILED verification";
+                    case CHECKSUM -> "checksum verified";
+                    case STRUCTURE -> "structure verified";
+                    case HASHKV -> "verified against the cluster";
+                    case RESTORED -> "verified by a restore";
+                };
+        return List.of(
+                "Backup %s created: revision %d, %s"
+                        .formatted(
+                                backup.id(), backup.revision(), Text.count(backup.keys(), "key")),
+                "  %s (%s compressed%s), %s"
+                        .formatted(
+                                Text.size(backup.rawBytes()),
+                                Text.size(backup.storedBytes()),
+                                backup.encryption().isPresent() ? " and encrypted" : "",
+                                verified),
+                "  " + backup.location());
+    }
+
+    /// Returns all metadata of a backup, one field per line.
+    static List<String> lines(BackupInfo backup) {
+        var manifest = backup.source().manifest();
+        var lines = new ArrayList<String>();
+        lines.add(field("Backup", backup.id()));
+        lines.add(field("Cluster", "%s (ID %s)".formatted(backup.cluster(), backup.clusterId())));
+        lines.add(field("Lineage", backup.lineage()));
+        lines.add(
+                field(
+                        "Taken",
+                        "%s from %s (ID %s), etcd %s, Quorate %s"
+                                .formatted(
+                                        Text.time(backup.takenAt()),
+                                        backup.sourceMember(),
+                                        manifest.source().member(),
+                                        backup.etcdVersion(),
+                                        manifest.toolVersion())));
+        var compacted =
+                backup.compactRevision() < 0
+                        ? "never compacted"
+                        : "compacted at " + backup.compactRevision();
+        lines.add(
+                field(
+                        "Revision",
+                        "%d (minimum required %d), %s"
+                                .formatted(
+                                        backup.revision(), backup.barrierRevision(), compacted)));
+        backup.encryption()
+                .ifPresent(age ->
+                        lines.add(field("Encrypted", "to " + String.join(", ", age.recipients()))));
+        lines.add(
+                field(
+                        "Content",
+                        "%s, HashKV %d"
+                                .formatted(Text.count(backup.keys(), "key"), backup.hashKv())));
+        lines.add(field("Size", Text.size(backup.rawBytes()) + ", sha256 " + backup.sha256()));
+        lines.add(
+                field(
+                        "Stored",
+                        Text.size(backup.storedBytes()) + ", sha256 " + backup.storedSha256()));
+        lines.add(
+                field(
+                        "Auth",
+                        "%s, revision %d"
+                                .formatted(
+                                        manifest.auth().enabled() ? "enabled" : "disabled",
+                                        manifest.auth().revision())));
+        lines.add(
+                field(
+                        "Verified",
+                        backup.verification().level()
+                                + " at "
+                                + Text.time(backup.verification().at())));
+        backup.source()
+                .evidence()
+                .ifPresent(evidence -> lines.add(field("Evidence", text(evidence))));
+        backup.source().problem().ifPresent(problem -> lines.add(field("Problem", problem)));
+        lines.add(
+                field(
+                        "Signer",
+                        backup.signer()
+                                + backup.signerFingerprint()
+                                        .map(key -> " (" + key + ")")
+                                        .orElse("")));
+        backup.suspicions().forEach(text -> lines.add(field("Suspect", text)));
+        lines.add(field("Location", backup.location()));
+        return lines.stream().map(Text::printable).toList();
+    }
+
+    /// Returns a line with a label and an aligned value.
+    static String field(String label, String value) {
+        return "%-10s %s".formatted(label, value);
     }
 
     private static String text(VerificationEvidence evidence) {
         return switch (evidence) {
             case VerificationEvidence.Sampled(var members, var revision, _, var sampledAt) ->
-                    "the HashKV of %s at revision %d, asked %s"
+                    "HashKV of %s at revision %d, sampled %s"
                             .formatted(
                                     members.stream()
                                             .map(MemberId::toString)
@@ -125,120 +188,12 @@ record BackupView(Backup backup, BackupScope scope) {
                             var revision,
                             var keys,
                             var millis) ->
-                    "restored at revision %d with etcd %s, %d keys compared, serving after %s"
+                    "restored at revision %d with etcd %s, %s compared, serving after %s"
                             .formatted(
                                     revision,
                                     etcdVersion,
-                                    keys,
+                                    Text.count(keys, "key"),
                                     Text.seconds(Duration.ofMillis(millis)));
         };
-    }
-
-    String location() {
-        return scope.address() + "/" + scope.backups().location(backup.manifest());
-    }
-
-    Document document() {
-        var manifest = backup.manifest();
-        return new Document()
-                .with("id", backup.id().toString())
-                .with("cluster", manifest.cluster())
-                .with("lineage", manifest.lineage().text())
-                .with("kind", "snapshot")
-                .with("revision", manifest.revision())
-                .with("compactRevision", manifest.compactRevision())
-                .with("takenAt", manifest.takenAt().toString())
-                .with("etcdVersion", manifest.etcdVersion())
-                .with("sourceMember", manifest.source().name())
-                .with("rawBytes", manifest.raw().bytes())
-                .with("storedBytes", manifest.stored().bytes())
-                .with("sha256", manifest.raw().sha256())
-                .with("keys", manifest.keys())
-                .with(
-                        "verification",
-                        new Document()
-                                .with("level", backup.level().text())
-                                .with("at", provenAt().toString())
-                                .with(
-                                        "evidence",
-                                        backup.evidence()
-                                                .map(VerificationEvidence::fields)
-                                                .orElse(null)))
-                .with("held", backup.held())
-                .with("location", location())
-                .with("clusterId", manifest.clusterId())
-                .with("clusterUid", manifest.clusterUid())
-                .with("barrierRevision", manifest.source().barrierRevision())
-                .with("hashKv", manifest.hashKv())
-                .with("storedSha256", manifest.stored().sha256())
-                .with(
-                        "encryption",
-                        manifest.seal()
-                                .map(seal ->
-                                        new Document()
-                                                .with("format", "age")
-                                                .with("recipients", seal.recipients()))
-                                .orElse(null))
-                .with("signer", signer())
-                .with(
-                        "signerFingerprint",
-                        backup.signing() instanceof SignatureStatus.Signed(VerifyingKey key)
-                                ? key.fingerprint()
-                                : null)
-                .with("suspicions", manifest.suspicions());
-    }
-
-    /// Everything, a line each.
-    List<String> lines() {
-        var manifest = backup.manifest();
-        var lines = new ArrayList<String>();
-        lines.add("Backup    " + backup.id());
-        lines.add("Cluster   %s   id %s".formatted(manifest.cluster(), manifest.clusterId()));
-        lines.add("Lineage   " + manifest.lineage());
-        lines.add(
-                "Taken     %s   from %s (%s), etcd %s, by Quorate %s"
-                        .formatted(
-                                manifest.takenAt(),
-                                manifest.source().name(),
-                                manifest.source().member(),
-                                manifest.etcdVersion(),
-                                manifest.toolVersion()));
-        lines.add(
-                "Revision  %d   at least %d was wanted; %s"
-                        .formatted(
-                                manifest.revision(),
-                                manifest.source().barrierRevision(),
-                                manifest.compactRevision() < 0
-                                        ? "never compacted"
-                                        : "compacted at " + manifest.compactRevision()));
-        manifest.seal()
-                .ifPresent(
-                        seal -> lines.add("Encrypted for " + String.join(", ", seal.recipients())));
-        lines.add("Content   %d keys   HashKV %d".formatted(manifest.keys(), manifest.hashKv()));
-        lines.add(
-                "Raw       %s   sha256 %s"
-                        .formatted(Text.size(manifest.raw().bytes()), manifest.raw().sha256()));
-        lines.add(
-                "Stored    %s   sha256 %s"
-                        .formatted(
-                                Text.size(manifest.stored().bytes()), manifest.stored().sha256()));
-        lines.add(
-                "Auth      %s   revision %d"
-                        .formatted(
-                                manifest.auth().enabled() ? "on" : "off",
-                                manifest.auth().revision()));
-        lines.add("Verified  %s   %s".formatted(backup.level().text(), Text.time(provenAt())));
-        backup.evidence().ifPresent(evidence -> lines.add("Evidence  " + text(evidence)));
-        backup.problem().ifPresent(problem -> lines.add("Problem   " + problem));
-        lines.add(
-                "Signer    %s%s"
-                        .formatted(
-                                signer(),
-                                backup.signing() instanceof SignatureStatus.Signed(VerifyingKey key)
-                                        ? "   " + key.fingerprint()
-                                        : ""));
-        manifest.suspicions().forEach(text -> lines.add("Suspect   " + text));
-        lines.add("Location  " + location());
-        return lines.stream().map(Text::printable).toList();
     }
 }

@@ -1,119 +1,64 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.Text;
-import dev.quorate.app.backup.BackupScope;
-import dev.quorate.backup.log.LogCatalog;
-import dev.quorate.backup.log.RecoveryWindow;
-import dev.quorate.backup.log.RecoveryWindow.Hole;
-import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.command.Terminal;
-import dev.quorate.cli.option.ClusterOption;
-import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.option.StoreOptions;
-import dev.quorate.cli.output.Document;
+import dev.quorate.app.backup.BackupService;
+import dev.quorate.app.backup.Revisions;
+import dev.quorate.app.backup.WindowInfo;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Table;
 
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 import java.io.IOException;
 
+/// Shows the recovery window.
 @Command(
         name = "window",
         description = {
-            "Show which revisions can be brought back, and which between them cannot, as the store"
-                    + " has them.",
-            "A range begins where the history of its first snapshot does."
+            "Show the recovery window: the revisions that can be restored",
+            "A range starts at the oldest uncompacted revision of its first snapshot. Exits with"
+                    + " code 3 if there are gaps that retention did not cause."
         },
-        footer = "  quorate backup window -c dev")
-public final class BackupWindowCommand extends BaseCommand {
-    @Mixin private ClusterOption option;
-    @Mixin private StoreOptions store;
-    @Mixin private OutputOptions output;
-
+        footer = {
+            "  quorate backup window -c prod",
+            "  quorate backup window -c prod --store s3://etcd-backups"
+        })
+public final class BackupWindowCommand extends RepositoryCommand {
     @Override
     public Integer call() throws IOException {
-        var terminal = terminal();
-        try (var scope = BackupScope.named(app(), option.name, store.address(spec.commandLine()))) {
-            scope.tellTrust(terminal);
-            LogCatalog log;
-            RecoveryWindow window;
-            try (var _ = terminal.task("reading what the store has")) {
-                log = scope.log().catalogue();
-                window = RecoveryWindow.of(scope.catalogue(), log, scope.trusted().orElseThrow());
-            }
-            if (output.format.document()) {
-                terminal.data(document(window, log), output.format);
-            } else {
-                show(window, terminal);
-            }
-            log.unusable()
-                    .forEach(object ->
-                            terminal.note(
-                                    "not usable: %s %s"
-                                            .formatted(
-                                                    object.key(),
-                                                    Text.printable(object.reason()))));
-            return log.alarming().isEmpty() && window.holes().stream().allMatch(Hole::intended)
-                    ? ExitCode.DONE
-                    : ExitCode.WARNINGS;
+        try (var scope = openForReading()) {
+            var window = new BackupService(app(), scope).window(terminal());
+            terminal().print(window, output.format, this::print);
+            window.unusable().forEach(object -> terminal().note(object.warning()));
+            return window.healthy() ? ExitCode.DONE : ExitCode.WARNINGS;
         }
     }
 
-    private static void show(RecoveryWindow window, Terminal terminal) {
-        var table = new Table("FIRST", "LAST", "UNTIL", "SNAPSHOTS", "LINEAGE");
-        for (var range : window.ranges()) {
+    private void print(WindowInfo window) {
+        var table = new Table("FIRST REV", "LAST REV", "UNTIL", "SNAPSHOTS", "LINEAGE");
+        for (var range : window.items()) {
             table.row(
-                    Long.toString(range.first()),
-                    Long.toString(range.last()),
+                    Long.toString(range.firstRevision()),
+                    Long.toString(range.lastRevision()),
                     Text.time(range.until()),
-                    Integer.toString(range.bases().size()),
-                    range.lineage().text());
+                    Integer.toString(range.snapshots().size()),
+                    range.lineage());
         }
-        terminal.data(table);
-        for (var hole : window.holes().stream().filter(at -> !at.intended()).toList()) {
-            terminal.note(
-                    "gap: revisions %d to %d: %s"
-                            .formatted(
-                                    hole.first(),
-                                    hole.last(),
-                                    hole.reasons().isEmpty()
-                                            ? "segments are missing in the store"
-                                            : String.join("; ", hole.reasons())));
+        terminal().data(table, "No restorable revisions found.");
+        for (var gap : window.gaps()) {
+            if (!gap.intended()) {
+                var reason =
+                        gap.reasons().isEmpty()
+                                ? "segments are missing from the store"
+                                : String.join("; ", gap.reasons());
+                terminal()
+                        .note(
+                                "warning: gap at %s: %s"
+                                        .formatted(
+                                                Revisions.text(
+                                                        gap.firstRevision(), gap.lastRevision()),
+                                                reason));
+            }
         }
-    }
-
-    private static Document document(RecoveryWindow window, LogCatalog log) {
-        return Document.items(
-                        window.ranges().stream()
-                                .map(range ->
-                                        new Document()
-                                                .with("lineage", range.lineage().text())
-                                                .with("firstRevision", range.first())
-                                                .with("lastRevision", range.last())
-                                                .with("until", range.until().toString())
-                                                .with("snapshots", range.bases()))
-                                .toList())
-                .with(
-                        "gaps",
-                        window.holes().stream()
-                                .map(hole ->
-                                        new Document()
-                                                .with("lineage", hole.lineage().text())
-                                                .with("firstRevision", hole.first())
-                                                .with("lastRevision", hole.last())
-                                                .with("reasons", hole.reasons())
-                                                .fields())
-                                .toList())
-                .with(
-                        "unusable",
-                        log.unusable().stream()
-                                .map(object ->
-                                        new Document()
-                                                .with("object", object.key().text())
-                                                .with("reason", object.reason())
-                                                .fields())
-                                .toList());
     }
 }

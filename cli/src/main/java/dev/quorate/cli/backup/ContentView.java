@@ -1,64 +1,68 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.Text;
-import dev.quorate.backup.inspect.KeyText;
-import dev.quorate.backup.inspect.SnapshotContents;
-import dev.quorate.backup.inspect.SnapshotContents.Group;
-import dev.quorate.backup.inspect.SnapshotContents.LargeKey;
-import dev.quorate.cli.output.Document;
+import dev.quorate.app.backup.BackupContents;
 import dev.quorate.cli.output.Table;
 
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 
-/// What a snapshot holds, for a person and for a program.
+/// Formats the contents of a snapshot as text.
 ///
-/// @param rows how many groups and keys a person is shown
-record ContentView(SnapshotContents contents, int rows) {
+/// @param rows the maximum number of prefixes and keys to show
+record ContentView(BackupContents contents, int rows) {
     List<String> lines() {
-        var state = contents.state();
         var auth = contents.auth();
         var lines = new ArrayList<String>();
         lines.add(
-                "Keys      %s alive, %s   %s entries with history, %s"
-                        .formatted(
-                                Text.number(contents.keys()),
-                                Text.size(contents.bytes()),
-                                Text.number(contents.entries()),
-                                Text.size(contents.entryBytes())));
+                BackupView.field(
+                        "Keys",
+                        "%s (%s); including history: %s (%s)"
+                                .formatted(
+                                        Text.number(contents.keys()),
+                                        Text.size(contents.bytes()),
+                                        Text.count(contents.entries(), "version"),
+                                        Text.size(contents.entryBytes()))));
+        var compacted =
+                contents.compactRevision() < 0
+                        ? "never"
+                        : "at revision " + contents.compactRevision();
         lines.add(
-                "Compacted %s%s"
-                        .formatted(
-                                state.compactRevision() < 0
-                                        ? "never"
-                                        : "at revision " + state.compactRevision(),
-                                state.compacting() ? ", which was not finished" : ""));
+                BackupView.field(
+                        "Compacted", compacted + (contents.compacting() ? " (unfinished)" : "")));
         lines.add(
-                "Leases    %s, %s keys hang on them"
-                        .formatted(
-                                Text.number(state.leases()), Text.number(contents.leasedKeys())));
+                BackupView.field(
+                        "Leases",
+                        "%s, with %s attached"
+                                .formatted(
+                                        Text.number(contents.leases()),
+                                        Text.count(contents.leasedKeys(), "key"))));
         lines.add(
-                "Users     %d, roles %d, authentication %s"
-                        .formatted(
-                                auth.users().size(),
-                                auth.roles().size(),
-                                auth.enabled() ? "on" : "off"));
-        state.alarms()
-                .forEach(alarm ->
-                        lines.add(
-                                "Alarm     %s of %s"
-                                        .formatted(
-                                                alarm.type() == 1 ? "NOSPACE" : "CORRUPT",
-                                                alarm.memberId() == 0
-                                                        ? "all members"
-                                                        : "member %016x"
-                                                                .formatted(alarm.memberId()))));
-        if (!contents.groups().isEmpty()) {
+                BackupView.field(
+                        "Users",
+                        "%s, %s"
+                                .formatted(
+                                        Text.count(auth.users(), "user"),
+                                        Text.count(auth.roles(), "role"))));
+        for (var alarm : contents.state().alarms()) {
+            var member =
+                    alarm.memberId() == 0
+                            ? "all members"
+                            : "member %016x".formatted(alarm.memberId());
+            lines.add(
+                    BackupView.field(
+                            "Alarm",
+                            (alarm.type() == 1 ? "NOSPACE" : "CORRUPT") + " on " + member));
+        }
+        if (!contents.prefixes().isEmpty()) {
             lines.add("");
-            lines.addAll(groups().lines());
-            more(lines, contents.groups().size());
+            lines.addAll(prefixes().lines());
+        }
+        if (contents.prefixes().size() > rows) {
+            lines.add(
+                    Text.count(contents.prefixes().size() - rows, "prefix", "prefixes")
+                            + " not shown. Increase --top to see more.");
         }
         if (!contents.largest().isEmpty()) {
             lines.add("");
@@ -67,89 +71,30 @@ record ContentView(SnapshotContents contents, int rows) {
         return lines;
     }
 
-    private void more(List<String> lines, int all) {
-        if (all > rows) {
-            lines.add("%s more: --top N".formatted(Text.number(all - rows)));
+    private Table prefixes() {
+        var table = new Table("PREFIX", "KEYS", "SIZE", "SHARE", "VERSIONS", "WITH HISTORY");
+        for (var prefix : contents.prefixes().stream().limit(rows).toList()) {
+            var percent = 100.0 * prefix.bytes() / Math.max(1, contents.bytes());
+            table.row(
+                    prefix.prefix(),
+                    Text.number(prefix.keys()),
+                    Text.size(prefix.bytes()),
+                    String.format(Locale.ROOT, "%.1f%%", percent),
+                    Text.number(prefix.entries()),
+                    Text.size(prefix.entryBytes()));
         }
-    }
-
-    private Table groups() {
-        var table = new Table("PREFIX", "KEYS", "SIZE", "SHARE", "ENTRIES", "HISTORY");
-        contents.groups().stream()
-                .limit(rows)
-                .forEach(group ->
-                        table.row(
-                                KeyText.of(group.prefix()),
-                                Text.number(group.keys()),
-                                Text.size(group.bytes()),
-                                String.format(Locale.ROOT, "%.1f%%", 100 * share(group)),
-                                Text.number(group.entries()),
-                                Text.size(group.entryBytes())));
         return table;
-    }
-
-    private double share(Group group) {
-        return (double) group.bytes() / Math.max(1, contents.bytes());
     }
 
     private Table largest() {
         var table = new Table("SIZE", "REVISION", "VERSION", "LARGEST KEYS");
-        contents.largest().stream()
-                .limit(rows)
-                .forEach(key ->
-                        table.row(
-                                Text.size(key.bytes()),
-                                Long.toString(key.revision()),
-                                Long.toString(key.version()),
-                                KeyText.of(key.key())));
+        for (var key : contents.largest().stream().limit(rows).toList()) {
+            table.row(
+                    Text.size(key.bytes()),
+                    Long.toString(key.revision()),
+                    Long.toString(key.version()),
+                    key.key());
+        }
         return table;
-    }
-
-    Document document() {
-        var state = contents.state();
-        var auth = contents.auth();
-        return new Document()
-                .with("revision", contents.revision())
-                .with("compactRevision", state.compactRevision())
-                .with("compacting", state.compacting())
-                .with("keys", contents.keys())
-                .with("bytes", contents.bytes())
-                .with("entries", contents.entries())
-                .with("entryBytes", contents.entryBytes())
-                .with("leases", state.leases())
-                .with("leasedKeys", contents.leasedKeys())
-                .with(
-                        "auth",
-                        new Document()
-                                .with("enabled", auth.enabled())
-                                .with("revision", auth.revision())
-                                .with("users", auth.users().size())
-                                .with("roles", auth.roles().size()))
-                .with(
-                        "prefixes",
-                        contents.groups().stream().map(group -> document(group).fields()).toList())
-                .with(
-                        "largest",
-                        contents.largest().stream().map(key -> document(key).fields()).toList());
-    }
-
-    private static Document document(Group group) {
-        return new Document()
-                .with("prefix", KeyText.of(group.prefix()))
-                .with("prefixBase64", Base64.getEncoder().encodeToString(group.prefix()))
-                .with("keys", group.keys())
-                .with("bytes", group.bytes())
-                .with("entries", group.entries())
-                .with("entryBytes", group.entryBytes());
-    }
-
-    private static Document document(LargeKey key) {
-        return new Document()
-                .with("key", KeyText.of(key.key()))
-                .with("keyBase64", Base64.getEncoder().encodeToString(key.key()))
-                .with("bytes", key.bytes())
-                .with("revision", key.revision())
-                .with("version", key.version())
-                .with("lease", key.lease() == 0 ? null : "%016x".formatted(key.lease()));
     }
 }

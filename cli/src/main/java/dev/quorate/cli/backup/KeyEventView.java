@@ -1,25 +1,27 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.Text;
+import dev.quorate.app.backup.HistoryEntry;
 import dev.quorate.backup.inspect.HistoryVisitor;
 import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.backup.inspect.RevisionRange.Missing;
 import dev.quorate.backup.inspect.Timeline.Chapter;
 import dev.quorate.cli.command.Terminal;
-import dev.quorate.cli.output.Document;
 import dev.quorate.cli.output.DocumentStream;
+import dev.quorate.cli.output.Documents;
 import dev.quorate.cli.output.Format;
 import dev.quorate.cli.output.RowStream;
 
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/// Prints changes while they are read.
+/// Prints key history entries as they are read.
 public abstract sealed class KeyEventView implements HistoryVisitor {
     private static final int VALUE_SHOWN_MAX = 120;
 
@@ -33,17 +35,17 @@ public abstract sealed class KeyEventView implements HistoryVisitor {
 
     public static KeyEventView of(Terminal terminal, Format format, boolean lines, boolean values) {
         if (lines) {
-            return new Documents(
-                    terminal, item -> terminal.data(item.line()), () -> {}, () -> false, values);
+            return new Entries(
+                    terminal,
+                    item -> terminal.data(Documents.line(item)),
+                    () -> {},
+                    () -> false,
+                    values);
         }
         if (format.document()) {
             DocumentStream stream = terminal.items(format);
-            return new Documents(
-                    terminal,
-                    stream::item,
-                    () -> stream.end(new Document()),
-                    stream::begun,
-                    values);
+            return new Entries(
+                    terminal, stream::item, () -> stream.end(Map.of()), stream::begun, values);
         }
         return new Rows(terminal, format == Format.WIDE, values);
     }
@@ -75,33 +77,23 @@ public abstract sealed class KeyEventView implements HistoryVisitor {
 
     abstract void end();
 
-    /// Whether a document has been begun, which is none before its end.
-    boolean document() {
+    /// Returns whether part of a JSON or YAML document has been printed, which [#end] must close.
+    boolean documentStarted() {
         return false;
     }
 
-    static String operation(KeyEvent change) {
-        return switch (change.kind()) {
-            case CREATED -> "create";
-            case CHANGED -> "put";
-            case DELETED -> "delete";
-        };
+    /// Describes where the history ends. Later changes are unknown.
+    static String historyEnd(RevisionRange newest) {
+        return "History ends at revision %d (%s)"
+                .formatted(newest.last(), Text.time(newest.notAfter()));
     }
 
-    static String reasons(Missing gap) {
-        return String.join("; ", gap.reasons());
-    }
-
-    static String origin(Chapter chapter) {
+    private static String origin(Chapter chapter) {
         return chapter.origin()
                 .map(from ->
-                        "lineage %s, which goes on from %s at revision %d"
+                        "lineage %s, continues from %s at revision %d"
                                 .formatted(chapter.lineage(), from.lineage(), from.revision()))
                 .orElse("lineage " + chapter.lineage());
-    }
-
-    private static String lease(long id) {
-        return id == 0 ? "" : "%016x".formatted(id);
     }
 
     private static final class Rows extends KeyEventView {
@@ -146,10 +138,10 @@ public abstract sealed class KeyEventView implements HistoryVisitor {
             row(
                     Long.toString(change.revision()),
                     (change.timed() ? "" : "≤") + Text.exactTime(change.notAfter()),
-                    operation(change),
+                    HistoryEntry.op(change),
                     deleted ? "" : Long.toString(change.version()),
                     deleted ? "" : Text.size(change.valueBytes()),
-                    lease(change.lease()),
+                    HistoryEntry.leaseId(change.lease()).orElse(""),
                     deleted ? "" : Long.toString(change.createRevision()),
                     change.lineage().text(),
                     KeyText.of(change.key()),
@@ -173,7 +165,7 @@ public abstract sealed class KeyEventView implements HistoryVisitor {
                     "",
                     "",
                     gap.lineage().text(),
-                    reasons(gap),
+                    String.join("; ", gap.reasons()),
                     "");
         }
 
@@ -205,68 +197,38 @@ public abstract sealed class KeyEventView implements HistoryVisitor {
         }
     }
 
-    private static final class Documents extends KeyEventView {
-        private final Consumer<Document> items;
+    private static final class Entries extends KeyEventView {
+        private final Consumer<HistoryEntry> items;
         private final Runnable end;
-        private final BooleanSupplier begun;
+        private final BooleanSupplier started;
         private final boolean values;
 
-        Documents(
+        Entries(
                 Terminal terminal,
-                Consumer<Document> items,
+                Consumer<HistoryEntry> items,
                 Runnable end,
-                BooleanSupplier begun,
+                BooleanSupplier started,
                 boolean values) {
             super(terminal);
             this.items = items;
             this.end = end;
-            this.begun = begun;
+            this.started = started;
             this.values = values;
         }
 
         @Override
         public void chapter(Chapter chapter) {
-            items.accept(
-                    new Document()
-                            .with("op", "lineage")
-                            .with("lineage", chapter.lineage().text())
-                            .with("firstRevision", chapter.stretches().getFirst().first())
-                            .with("lastRevision", chapter.last())
-                            .with("origin", chapter.origin().map(Object::toString).orElse(null)));
+            items.accept(HistoryEntry.of(chapter));
         }
 
         @Override
         void print(KeyEvent change) {
-            var deleted = change.kind() == KeyEvent.Kind.DELETED;
-            var document =
-                    new Document()
-                            .with("op", operation(change))
-                            .with("lineage", change.lineage().text())
-                            .with("revision", change.revision())
-                            .with("sub", change.sub())
-                            .with("notBefore", change.notBefore().toString())
-                            .with("notAfter", change.notAfter().toString())
-                            .with("timed", change.timed())
-                            .with("key", KeyText.of(change.key()))
-                            .with("keyBase64", base64(change.key()))
-                            .with("valueBytes", deleted ? null : change.valueBytes())
-                            .with("createRevision", deleted ? null : change.createRevision())
-                            .with("version", deleted ? null : change.version())
-                            .with("lease", change.lease() == 0 ? null : lease(change.lease()));
-            if (values && !deleted) {
-                document.with("value", KeyText.of(change.value()))
-                        .with("valueBase64", base64(change.value()));
-            }
-            items.accept(document);
-        }
-
-        private static String base64(byte[] bytes) {
-            return Base64.getEncoder().encodeToString(bytes);
+            items.accept(HistoryEntry.of(change, values));
         }
 
         @Override
         void print(Missing gap) {
-            items.accept(document(gap));
+            items.accept(HistoryEntry.of(gap));
         }
 
         @Override
@@ -275,17 +237,8 @@ public abstract sealed class KeyEventView implements HistoryVisitor {
         }
 
         @Override
-        boolean document() {
-            return begun.getAsBoolean();
+        boolean documentStarted() {
+            return started.getAsBoolean();
         }
-    }
-
-    static Document document(Missing gap) {
-        return new Document()
-                .with("op", "missing")
-                .with("lineage", gap.lineage().text())
-                .with("firstRevision", gap.first())
-                .with("lastRevision", gap.last())
-                .with("reasons", gap.reasons());
     }
 }

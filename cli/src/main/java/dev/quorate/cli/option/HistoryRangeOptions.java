@@ -11,33 +11,30 @@ import picocli.CommandLine.ParameterException;
 
 import java.time.Instant;
 
-/// Which part of the past a command looks at.
+/// The options that limit a history search by time or revision.
 public final class HistoryRangeOptions {
     @Option(
             names = "--since",
             paramLabel = "TIME",
             description =
-                    "What was made before is left out. The time names its zone:"
-                            + " 2026-01-02T03:04:05Z, ...+01:00, '2026-01-02 03:04 Europe/Berlin',"
-                            + " or now-15m.")
+                    "Skip changes before this time. Include a time zone: 2026-01-02T03:04:05Z,"
+                            + " 2026-01-02T03:04:05+01:00, '2026-01-02 03:04 Europe/Berlin' or"
+                            + " now-15m.")
     private @Nullable String since;
 
-    @Option(
-            names = "--until",
-            paramLabel = "TIME",
-            description = "What was made after is left out.")
+    @Option(names = "--until", paramLabel = "TIME", description = "Skip changes after this time.")
     private @Nullable String until;
 
     @Option(
             names = "--from-revision",
             paramLabel = "REVISION",
-            description = "The first revision to look at, of each lineage.")
+            description = "First revision to include, in each lineage.")
     private @Nullable Long first;
 
     @Option(
             names = "--to-revision",
             paramLabel = "REVISION",
-            description = "The last revision to look at, of each lineage.")
+            description = "Last revision to include, in each lineage.")
     private @Nullable Long last;
 
     public HistoryQuery query(KeyScope keys, Instant now, CommandLine commandLine) {
@@ -53,7 +50,7 @@ public final class HistoryRangeOptions {
                         : TargetOptions.time("--until", until, now, commandLine);
         if (from < 0 || to < from) {
             throw new ParameterException(
-                    commandLine, "No revision lies from %d to %d".formatted(from, to));
+                    commandLine, "invalid revision range: %d to %d".formatted(from, to));
         }
         if (end.isBefore(begin)) {
             throw new ParameterException(

@@ -10,16 +10,15 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/// The secret keys that open encrypted backups.
+/// The option that supplies private keys for encrypted backups.
 public final class IdentityOption {
     @Option(
             names = "--identity",
             paramLabel = "FILE",
-            description =
-                    "Secret keys of age, as age-keygen writes them, that open encrypted backups.")
+            description = "Identity file from age-keygen that decrypts the backups.")
     private @Nullable Path file;
 
-    /// The same option as it is typed; empty when it was not given.
+    /// Returns the option as command-line arguments, if it was given.
     public List<String> arguments() {
         return file == null ? List.of() : List.of("--identity", file.toString());
     }

@@ -5,7 +5,7 @@ import dev.quorate.backup.inspect.KeyText;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/// A key, or the beginning of one, as it is typed: any byte can be written as `\xNN`.
+/// A key or key prefix from the command line, where any byte can be written as `\xNN`.
 public record KeyBytes(byte[] bytes) {
     public static final class Option implements ITypeConverter<KeyBytes> {
         @Override

@@ -6,20 +6,20 @@ import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.Option;
 
-/// Which keys a command is about: one, or all that begin alike.
+/// The options that select one key or a key prefix.
 public final class KeyOptions {
     @Option(
             names = "--prefix",
             paramLabel = "PREFIX",
             converter = KeyBytes.Option.class,
-            description = "Keys that begin so; \\xNN is a byte.")
+            description = "Select keys with this prefix. Write a byte as \\xNN.")
     private @Nullable KeyBytes prefix;
 
     @Option(
             names = "--key",
             paramLabel = "KEY",
             converter = KeyBytes.Option.class,
-            description = "This key.")
+            description = "Select this key.")
     private @Nullable KeyBytes key;
 
     public KeyScope scope() {

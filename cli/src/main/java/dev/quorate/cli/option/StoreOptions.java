@@ -15,49 +15,45 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Which store a command uses, when it is not the one of the specification.
+/// The options that select a backup store other than the one in the spec.
 public final class StoreOptions {
-    /// One that takes these options; those about schedules know no store but the cluster's own.
+    /// Matches commands that accept these options. Schedule commands always use the spec's store.
     private static final Pattern COMMAND =
-            Pattern.compile("quorate (?:backup (?!schedule)|restore |dr )[^;:]*?-c [a-z0-9-]+");
+            Pattern.compile("quorate (?:backup (?!schedule)|restore |dr )[^;:#\\n]*?-c [a-z0-9-]+");
 
     @Option(
             names = "--store",
             paramLabel = "ADDRESS",
             description =
-                    "file:///DIR or s3://BUCKET/PREFIX (default: what the specification names, else"
-                            + " the directory store of the home).")
+                    "Backup store: file:///DIR or s3://BUCKET/PREFIX (default: the store in the"
+                            + " spec, or the one in the state directory).")
     @Nullable String store;
 
     @Option(
             names = "--s3-endpoint",
             paramLabel = "URL",
-            description = "Where the S3-compatible server of --store is: scheme, host and port.")
+            description = "URL of an S3-compatible server for --store.")
     @Nullable String endpoint;
 
-    @Option(
-            names = "--s3-region",
-            paramLabel = "REGION",
-            description = "Its region, as it calls it.")
+    @Option(names = "--s3-region", paramLabel = "REGION", description = "S3 region for --store.")
     @Nullable String region;
 
     @Option(
             names = "--s3-path-style",
-            description = "The bucket stands in the path, not in the host name.")
+            description = "Use path-style S3 URLs instead of virtual-hosted style.")
     boolean pathStyle;
 
     @Option(
             names = "--s3-ca",
             paramLabel = "FILE",
-            description = "PEM file of the authorities to trust for it instead of the JDK's.")
+            description = "PEM file of CA certificates to trust for S3, instead of the JDK's.")
     @Nullable String ca;
 
-    /// The address that was given; empty when none was.
+    /// Returns the address given with `--store`, if any.
     public Optional<StoreAddress> address(CommandLine commandLine) {
         if (store == null) {
             if (endpoint != null || region != null || pathStyle || ca != null) {
-                throw new ParameterException(
-                        commandLine, "--s3-... say how to reach a --store, and there is none");
+                throw new ParameterException(commandLine, "--s3-* options require --store");
             }
             return Optional.empty();
         }
@@ -71,7 +67,7 @@ public final class StoreOptions {
                                 Optional.ofNullable(ca))));
     }
 
-    /// The same options as they are typed; empty when none was given.
+    /// Returns the given options as command-line arguments.
     public List<String> arguments() {
         var arguments = new ArrayList<String>();
         add(arguments, "--store", store);
@@ -84,8 +80,7 @@ public final class StoreOptions {
         return arguments;
     }
 
-    /// A sentence that says what to type next, about the same store: without these options its
-    /// commands would look at the cluster's own.
+    /// Adds the given options to the commands in a remedy, so that they use the same store.
     public String completed(String next) {
         return store == null || next.contains("--store")
                 ? next

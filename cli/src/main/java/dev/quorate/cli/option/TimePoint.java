@@ -12,8 +12,8 @@ import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
 import java.util.regex.Pattern;
 
-/// A time as a person types it: with its offset or its zone, or so long ago. A time without either
-/// means another moment to whoever reads it, so it is refused.
+/// Parses a time with an offset or a time zone, or a relative time such as `now-15m`. A time
+/// without a zone is ambiguous and is rejected.
 final class TimePoint {
     private static final Pattern AGO = Pattern.compile("now-(.+)");
     private static final Pattern WITH_ZONE =
@@ -21,10 +21,12 @@ final class TimePoint {
 
     private TimePoint() {}
 
-    /// @param now for `now-15m`
-    /// @param here the zone of this machine, for the message about a time without one
-    /// @throws IllegalArgumentException with what is wrong and what to write instead
-    static Instant parse(String text, Instant now, ZoneId here) {
+    /// Parses a time.
+    ///
+    /// @param now the reference for relative times
+    /// @param localZone the local time zone, used only in error messages
+    /// @throws IllegalArgumentException with a message that suggests a valid form
+    static Instant parse(String text, Instant now, ZoneId localZone) {
         var ago = AGO.matcher(text);
         if (ago.matches()) {
             return now.minus(DurationText.parse(ago.group(1)).duration());
@@ -40,12 +42,12 @@ final class TimePoint {
             }
             var local = local(text);
             throw new IllegalArgumentException(
-                    "'%s' names no zone: in UTC it is %s, in %s it is %s"
+                    "'%s' has no time zone: use %s for UTC, or for %s use %s"
                             .formatted(
                                     text,
                                     local.atOffset(ZoneOffset.UTC),
-                                    here,
-                                    local.atZone(here).toOffsetDateTime()));
+                                    localZone,
+                                    local.atZone(localZone).toOffsetDateTime()));
         }
     }
 
@@ -54,7 +56,7 @@ final class TimePoint {
             return LocalDateTime.parse(withT(text.strip()), DateTimeFormatter.ISO_LOCAL_DATE_TIME);
         } catch (DateTimeParseException malformed) {
             throw new IllegalArgumentException(
-                    "'%s' is no time: write 2026-01-02T03:04:05Z, 2026-01-02T03:04:05+01:00, '2026-01-02 03:04 Europe/Berlin' or now-15m"
+                    "'%s' is not a valid time: use 2026-01-02T03:04:05Z, 2026-01-02T03:04:05+01:00, '2026-01-02 03:04 Europe/Berlin' or now-15m"
                             .formatted(text),
                     malformed);
         }
@@ -71,24 +73,24 @@ final class TimePoint {
             return ZoneId.of(name);
         } catch (DateTimeException unknown) {
             throw new IllegalArgumentException(
-                    "'%s' is no zone: write an offset such as +01:00, or a name such as Europe/Berlin"
+                    "unknown time zone '%s': use an offset such as +01:00 or a name such as Europe/Berlin"
                             .formatted(name),
                     unknown);
         }
     }
 
-    /// Twice a year a clock shows a time twice, or not at all.
+    /// Rejects local times that a daylight saving change skips or repeats.
     private static Instant in(ZoneId zone, LocalDateTime local) {
         var offsets = zone.getRules().getValidOffsets(local);
         return switch (offsets.size()) {
             case 1 -> local.toInstant(offsets.getFirst());
             case 0 ->
                     throw new IllegalArgumentException(
-                            "%s does not exist in %s: the clocks were put forward over it"
+                            "%s does not exist in %s: a daylight saving change skips it"
                                     .formatted(local, zone));
             default ->
                     throw new IllegalArgumentException(
-                            "%s happened twice in %s: write %s or %s"
+                            "%s occurs twice in %s: use %s or %s"
                                     .formatted(
                                             local,
                                             zone,

@@ -9,15 +9,17 @@ import picocli.CommandLine.Option;
 
 import java.util.List;
 
-/// Whose signature is believed of the backups of a cluster.
+/// The option that trusts the signing key of a cluster that is not in the state directory.
 public final class TrustOption {
     @Option(
             names = "--trust",
             paramLabel = "FINGERPRINT",
-            description = "Vouch for the key that signed the backups of a cluster not known here.")
+            description =
+                    "Fingerprint of the signing key to trust, for a cluster that is not in the"
+                            + " state directory.")
     private @Nullable String fingerprint;
 
-    /// The same option as it is typed; empty when it was not given.
+    /// Returns the option as command-line arguments, if it was given.
     public List<String> arguments() {
         return fingerprint == null ? List.of() : List.of("--trust", fingerprint);
     }

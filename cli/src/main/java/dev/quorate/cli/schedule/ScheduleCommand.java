@@ -4,10 +4,16 @@ import dev.quorate.cli.command.CommandGroup;
 
 import picocli.CommandLine.Command;
 
+/// Groups the `backup schedule` commands.
 @Command(
         name = "schedule",
-        description = "What the daemon does for backups by the clock.",
-        footerHeading = "%nExample:%n",
-        footer = "  quorate backup schedule list -c dev",
+        description = "Manage scheduled snapshots, retention, verification and drills",
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  quorate backup schedule list -c prod",
+            "  quorate backup schedule run verification -c prod"
+        },
         mixinStandardHelpOptions = true)
-public final class ScheduleCommand extends CommandGroup {}
+public final class ScheduleCommand extends CommandGroup {
+    static final String NAME_HELP = "Schedule: snapshot, retention, verification or drill.";
+}

@@ -1,14 +1,11 @@
 package dev.quorate.cli.schedule;
 
 import dev.quorate.Text;
-import dev.quorate.backup.schedule.JobRun;
-import dev.quorate.backup.schedule.Schedule;
-import dev.quorate.backup.schedule.ScheduleRecords;
+import dev.quorate.app.jobs.ScheduleInfo;
+import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.output.Document;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Table;
 
@@ -17,115 +14,117 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 
+/// Lists the schedules of a cluster.
 @Command(
         name = "list",
         description = {
-            "Show what is done by the clock, when it last went well and when it comes next.",
-            "Works without a daemon and without the store. Exit code 3 while something fails."
+            "List schedules with their last success and next run",
+            "Works without the daemon and the backup store. Exits with code 3 if the last run of a"
+                    + " schedule failed or reported a warning."
         },
-        footer = "  quorate backup schedule list -c dev --runs 5")
+        footer = {
+            "  quorate backup schedule list -c prod",
+            "  quorate backup schedule list -c prod --runs 5"
+        })
 public final class ScheduleListCommand extends BaseCommand {
     private static final int DOCUMENT_RUNS = 10;
 
-    @Option(names = "--runs", paramLabel = "N", description = "Show the last N runs of each, too.")
-    private int count;
+    @Option(
+            names = "--runs",
+            paramLabel = "N",
+            description = "Also show the last N runs of each schedule (default: none; 10 in JSON).")
+    private int runs;
 
     @Mixin private ClusterOption option;
     @Mixin private OutputOptions output;
 
     @Override
     public Integer call() throws IOException {
-        var terminal = terminal();
-        if (count < 0) {
-            throw usageError("--runs: at least 0");
+        if (runs < 0) {
+            throw usageError("--runs must not be negative");
         }
-        try (var cluster = app().open(option.name)) {
-            var records = new ScheduleRecords(cluster.state());
-            var runs = records.runs();
-            var now = app().clock().instant();
-            var views =
-                    records.schedules(cluster.spec()).stream()
-                            .map(schedule ->
-                                    new ScheduleView(
-                                            schedule,
-                                            last(
-                                                    runs,
-                                                    schedule,
-                                                    output.format.document() && count == 0
-                                                            ? DOCUMENT_RUNS
-                                                            : count),
-                                            now))
-                            .toList();
-            if (output.format.document()) {
-                terminal.data(
-                        Document.items(views.stream().map(ScheduleView::document).toList()),
-                        output.format);
-            } else {
-                show(terminal, views);
-            }
-            if (cluster.daemon().isEmpty() && !views.isEmpty()) {
-                terminal.note("next:  quorate daemon run; none runs, so nothing is done by itself");
-            }
-            return views.stream().anyMatch(ScheduleView::troubled)
-                    ? ExitCode.WARNINGS
-                    : ExitCode.DONE;
+        var listing =
+                new ScheduleService(app())
+                        .list(
+                                option.name,
+                                output.format.document() && runs == 0 ? DOCUMENT_RUNS : runs);
+        var schedules = listing.items();
+        terminal().print(listing, output.format, _ -> print(schedules));
+        if (!listing.daemonRunning() && !schedules.isEmpty()) {
+            terminal().note("warning: scheduled jobs do not run because the daemon is not running");
+            terminal().next("quorate daemon run");
         }
+        return schedules.stream().anyMatch(schedule -> schedule.problem().isPresent())
+                ? ExitCode.WARNINGS
+                : ExitCode.DONE;
     }
 
-    private static List<JobRun> last(List<JobRun> runs, Schedule schedule, int count) {
-        var own = runs.stream().filter(run -> run.kind().equals(schedule.kind().text())).toList();
-        return own.subList(Math.max(0, own.size() - count), own.size());
-    }
-
-    private void show(Terminal terminal, List<ScheduleView> views) {
-        var table = ScheduleView.table();
-        views.forEach(view -> view.row(table));
-        terminal.data(table);
-        if (views.stream().anyMatch(view -> !view.runs().isEmpty())) {
-            var runs =
-                    new Table("SCHEDULE", "SLOT", "BEGUN", "WHY", "RESULT", "NOTE")
-                            .fitting(output.format, "NOTE");
-            views.stream()
-                    .flatMap(view -> view.runs().stream())
-                    .forEach(run ->
-                            runs.row(
-                                    run.kind(),
-                                    Text.time(run.slot()),
-                                    Text.time(run.begunAt()),
-                                    run.reason(),
-                                    run.result(),
-                                    run.note()));
-            terminal.data("");
-            terminal.data(runs);
-        }
-        for (var view : views) {
-            view.schedule()
-                    .order()
-                    .pause()
-                    .ifPresent(pause ->
-                            terminal.note(
-                                    "%s is paused by %s since %s: %s"
+    private void print(List<ScheduleInfo> schedules) {
+        var now = app().clock().instant();
+        var table = new Table("SCHEDULE", "CRON", "TIME ZONE", "STATE", "LAST SUCCESS", "NEXT RUN");
+        var history =
+                new Table("SCHEDULE", "DUE", "STARTED", "TRIGGER", "RESULT", "DETAILS")
+                        .fitting(output.format, "DETAILS");
+        for (var schedule : schedules) {
+            var last =
+                    schedule.lastSuccess()
+                            .map(run -> Text.age(Duration.between(run.endedAt(), now)) + " ago");
+            var next =
+                    schedule.next()
+                            .map(at ->
+                                    "%s (in %s)"
                                             .formatted(
-                                                    view.schedule().kind().text(),
-                                                    pause.person(),
-                                                    Text.time(pause.since()),
-                                                    pause.reason())));
-            var waitingFor = view.schedule().standing().waitingFor();
-            if (!waitingFor.isEmpty()) {
-                terminal.note("%s waits: %s".formatted(view.schedule().kind().text(), waitingFor));
+                                                    Text.time(at),
+                                                    Text.age(Duration.between(now, at))));
+            table.row(
+                    schedule.name(),
+                    schedule.cron(),
+                    schedule.timeZone(),
+                    schedule.state(),
+                    last.orElse(""),
+                    next.orElse(""));
+            for (var run : schedule.runs()) {
+                history.row(
+                        schedule.name(),
+                        Text.time(run.slot()),
+                        Text.time(run.startedAt()),
+                        run.reason(),
+                        run.result(),
+                        run.note());
             }
-            view.schedule()
-                    .standing()
-                    .problem()
-                    .ifPresent(problem -> {
+        }
+        terminal().data(table, "No schedules are configured.");
+        if (!history.isEmpty()) {
+            terminal().data("");
+            terminal().data(history);
+        }
+        schedules.forEach(this::printNotes);
+    }
+
+    private void printNotes(ScheduleInfo schedule) {
+        var terminal = terminal();
+        var name = schedule.name();
+        schedule.paused()
+                .ifPresent(pause ->
                         terminal.note(
-                                "%s: %s".formatted(view.schedule().kind().text(), problem.text()));
-                        if (!problem.remedy().isEmpty()) {
-                            terminal.note("next:  " + problem.remedy());
-                        }
-                    });
+                                "Schedule %s was paused by %s at %s: %s"
+                                        .formatted(
+                                                name,
+                                                pause.user(),
+                                                Text.time(pause.since()),
+                                                pause.reason())));
+        schedule.waitingFor()
+                .ifPresent(reason ->
+                        terminal.note("Schedule %s is waiting: %s".formatted(name, reason)));
+        if (schedule.problem().isPresent()) {
+            var problem = schedule.problem().get();
+            terminal.note("warning: last %s run: %s".formatted(name, problem.text()));
+            if (!problem.remedy().isEmpty()) {
+                terminal.next(problem.remedy());
+            }
         }
     }
 }

@@ -1,12 +1,9 @@
 package dev.quorate.cli.schedule;
 
-import dev.quorate.backup.schedule.SchedulePause.Pause;
-import dev.quorate.backup.schedule.ScheduleRecords;
+import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.option.ScheduleArgument;
-import dev.quorate.cli.output.Document;
 import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.Command;
@@ -16,22 +13,26 @@ import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 
+/// Pauses a schedule.
 @Command(
         name = "pause",
         description = {
-            "Tell the daemon to leave out one schedule until it is resumed.",
-            "What is being done goes on to its end; what is due meanwhile is not made up later."
+            "Pause a schedule until it is resumed",
+            "A run in progress continues. Runs that become due during the pause are skipped."
         },
-        footer = "  quorate backup schedule pause retention --reason 'audit' -c dev")
+        footer = {
+            "  quorate backup schedule pause retention -c prod --reason 'audit'",
+            "  quorate backup schedule pause drill -c prod --reason 'low disk space'"
+        })
 public final class SchedulePauseCommand extends BaseCommand {
-    @Parameters(paramLabel = "NAME", description = ScheduleArgument.NAMES + ".")
+    @Parameters(paramLabel = "NAME", description = ScheduleCommand.NAME_HELP)
     private String name = "";
 
     @Option(
             names = "--reason",
             paramLabel = "TEXT",
             required = true,
-            description = "Why; shown by the list of schedules.")
+            description = "Reason for the pause, shown by 'backup schedule list'.")
     private String reason = "";
 
     @Mixin private ClusterOption option;
@@ -39,28 +40,19 @@ public final class SchedulePauseCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        var terminal = terminal();
-        try (var cluster = app().open(option.required());
-                var _ = app().stateDirectory().lock()) {
-            var schedule = ScheduleArgument.of(cluster, name);
-            var pause = new Pause(caller().user(), reason, app().clock().instant());
-            new ScheduleRecords(cluster.state())
-                    .write(schedule.kind(), schedule.order().paused(pause));
-            if (output.format.document()) {
-                terminal.data(
-                        new Document()
-                                .with("cluster", cluster.name())
-                                .with("schedule", schedule.kind().text())
-                                .with("paused", true),
-                        output.format);
-            } else {
-                terminal.data(
-                        "%s of %s is paused".formatted(schedule.kind().text(), cluster.name()));
-                terminal.note(
-                        "next:  quorate backup schedule resume %s -c %s"
-                                .formatted(schedule.kind().text(), cluster.name()));
-            }
-            return ExitCode.DONE;
-        }
+        var paused = new ScheduleService(app()).pause(option.required(), name, reason, caller());
+        terminal().print(paused, output.format, this::print);
+        return ExitCode.DONE;
+    }
+
+    private void print(ScheduleService.Paused paused) {
+        terminal()
+                .data(
+                        "Paused the %s schedule of %s"
+                                .formatted(paused.schedule(), paused.cluster()));
+        terminal()
+                .next(
+                        "quorate backup schedule resume %s -c %s"
+                                .formatted(paused.schedule(), paused.cluster()));
     }
 }

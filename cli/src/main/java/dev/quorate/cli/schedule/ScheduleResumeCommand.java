@@ -1,12 +1,10 @@
 package dev.quorate.cli.schedule;
 
 import dev.quorate.Text;
-import dev.quorate.backup.schedule.ScheduleRecords;
+import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.option.ScheduleArgument;
-import dev.quorate.cli.output.Document;
 import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.Command;
@@ -14,14 +12,17 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
-import java.time.Instant;
 
+/// Resumes a paused schedule.
 @Command(
         name = "resume",
-        description = "Tell the daemon to go on with a schedule that was paused.",
-        footer = "  quorate backup schedule resume retention -c dev")
+        description = "Resume a paused schedule",
+        footer = {
+            "  quorate backup schedule resume retention -c prod",
+            "  quorate backup schedule resume drill -c prod"
+        })
 public final class ScheduleResumeCommand extends BaseCommand {
-    @Parameters(paramLabel = "NAME", description = ScheduleArgument.NAMES + ".")
+    @Parameters(paramLabel = "NAME", description = ScheduleCommand.NAME_HELP)
     private String name = "";
 
     @Mixin private ClusterOption option;
@@ -29,35 +30,22 @@ public final class ScheduleResumeCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        var terminal = terminal();
-        try (var cluster = app().open(option.required());
-                var _ = app().stateDirectory().lock()) {
-            var schedule = ScheduleArgument.of(cluster, name);
-            var paused = schedule.order().pause().isPresent();
-            var now = app().clock().instant();
-            if (paused) {
-                new ScheduleRecords(cluster.state())
-                        .write(schedule.kind(), schedule.order().resumed(now));
-            }
-            var next = schedule.timetable().nextAfter(now);
-            if (output.format.document()) {
-                terminal.data(
-                        new Document()
-                                .with("cluster", cluster.name())
-                                .with("schedule", schedule.kind().text())
-                                .with("paused", false)
-                                .with("next", next.map(Instant::toString).orElse(null)),
-                        output.format);
-            } else {
-                terminal.data(
-                        "%s of %s %s%s"
-                                .formatted(
-                                        schedule.kind().text(),
-                                        cluster.name(),
-                                        paused ? "goes on" : "was not paused",
-                                        next.map(at -> ", next at " + Text.time(at)).orElse("")));
-            }
-            return ExitCode.DONE;
-        }
+        var resumed = new ScheduleService(app()).resume(option.required(), name);
+        terminal().print(resumed, output.format, this::print);
+        return ExitCode.DONE;
+    }
+
+    private void print(ScheduleService.Resumed resumed) {
+        var schedule = "%s schedule of %s".formatted(resumed.schedule(), resumed.cluster());
+        var result =
+                resumed.wasPaused()
+                        ? "Resumed the " + schedule
+                        : "The " + schedule + " was not paused";
+        terminal()
+                .data(
+                        result
+                                + resumed.next()
+                                        .map(at -> "; next run at " + Text.time(at))
+                                        .orElse(""));
     }
 }

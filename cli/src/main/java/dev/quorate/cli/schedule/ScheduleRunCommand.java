@@ -1,15 +1,10 @@
 package dev.quorate.cli.schedule;
 
-import dev.quorate.OperatorException;
-import dev.quorate.app.jobs.Jobs;
-import dev.quorate.backup.encryption.AgeIdentities;
-import dev.quorate.backup.schedule.ScheduleRunner;
+import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.option.ScheduleArgument;
 import dev.quorate.cli.option.WaitOptions;
-import dev.quorate.cli.output.Document;
 import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.Command;
@@ -17,17 +12,21 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
-import java.util.Objects;
 
+/// Runs a scheduled job immediately.
 @Command(
         name = "run",
         description = {
-            "Do now what a schedule does, and remember it as one of its runs.",
-            "No daemon is needed for it. What was due before is done with it."
+            "Run a scheduled job now",
+            "Works without the daemon. The run is recorded in the schedule's history and replaces"
+                    + " any overdue run."
         },
-        footer = "  quorate backup schedule run verification -c dev")
+        footer = {
+            "  quorate backup schedule run verification -c prod",
+            "  quorate backup schedule run snapshot -c prod --wait"
+        })
 public final class ScheduleRunCommand extends BaseCommand {
-    @Parameters(paramLabel = "NAME", description = ScheduleArgument.NAMES + ".")
+    @Parameters(paramLabel = "NAME", description = ScheduleCommand.NAME_HELP)
     private String name = "";
 
     @Mixin private ClusterOption option;
@@ -36,43 +35,22 @@ public final class ScheduleRunCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var terminal = terminal();
-        var environment = environment();
-        try (var cluster = app().open(option.required())) {
-            var kind = ScheduleArgument.of(cluster, name).kind();
-            var works =
-                    Jobs.of(
-                            app(),
-                            version -> app().binaries(version, terminal),
-                            AgeIdentities.NONE);
-            var run =
-                    new ScheduleRunner(
-                                    cluster,
-                                    kind,
-                                    Objects.requireNonNull(works.byKind().get(kind)),
-                                    caller().user(),
-                                    environment.clock())
-                            .runNow(waiting.patience());
-            try {
-                works.survey(cluster);
-            } catch (OperatorException | IOException unanswered) {
-                // That takes nothing from what was done.
-                terminal.note("warning: the store was not surveyed: " + unanswered.getMessage());
-            }
-            if (output.format.document()) {
-                terminal.data(
-                        new Document()
-                                .with("cluster", cluster.name())
-                                .with("schedule", run.kind())
-                                .with("run", ScheduleView.run(run)),
-                        output.format);
-            } else {
-                terminal.data("%s %s: %s".formatted(run.kind(), run.result(), run.note()));
-                if (!run.remedy().isEmpty()) {
-                    terminal.note("next:  " + run.remedy());
-                }
-            }
-            return run.result().equals("done") ? ExitCode.DONE : ExitCode.WARNINGS;
-        }
+        var result =
+                new ScheduleService(app())
+                        .run(option.required(), name, caller(), waiting.patience(), terminal());
+        terminal().print(result, output.format, this::print);
+        return result.run().succeeded() ? ExitCode.DONE : ExitCode.WARNINGS;
+    }
+
+    private void print(ScheduleService.RunResult result) {
+        var run = result.run();
+        terminal()
+                .data(
+                        "Job %s %s: %s"
+                                .formatted(
+                                        result.schedule(),
+                                        run.succeeded() ? "succeeded" : "found a problem",
+                                        run.note()));
+        run.remedy().ifPresent(terminal()::next);
     }
 }

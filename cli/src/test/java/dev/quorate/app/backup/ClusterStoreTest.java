@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// The store of a cluster is a directory, and there is nothing in it.
+/// Tests opening a directory store that is empty.
 class ClusterStoreTest {
     @TempDir private Path root;
     private StateDirectory home;
@@ -62,7 +62,7 @@ class ClusterStoreTest {
     }
 
     @Test
-    void aDiskThatIsNotMountedIsNotTakenForANewStore() throws Exception {
+    void refusesEmptyStoreThatMayBeAnUnmountedDisk() throws Exception {
         lastBackupWentTo(home.store());
         var folder = home.store().resolve("dev");
 
@@ -80,7 +80,7 @@ class ClusterStoreTest {
     }
 
     @Test
-    void anotherStoreThanBeforeMayBeNew() throws Exception {
+    void acceptsEmptyStoreAtNewAddress() throws Exception {
         lastBackupWentTo(home.store().resolve("before"));
 
         ClusterStore.open(home, cluster).close();

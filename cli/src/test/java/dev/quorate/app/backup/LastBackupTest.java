@@ -21,7 +21,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
 
-/// What this manager remembers of its archive, by which it notices that a store was set back.
+/// Tests the local high-water marks that detect a store that was rolled back.
 class LastBackupTest {
     private static final Archived ARCHIVED = new Archived(new LineageId("00000000000000c1-aa"), 41);
     private static final BackupId BACKUP = new BackupId(Instant.parse("2026-01-02T12:00:00Z"), 40);
@@ -46,8 +46,8 @@ class LastBackupTest {
         Files.writeString(place.resolve(name), content);
     }
 
-    /// Both went into this store.
-    private void remember(StoreAddress store) throws IOException {
+    /// Records that the backup and the archived revision were written to this store.
+    private void recordWrites(StoreAddress store) throws IOException {
         write(
                 "spool",
                 "archived.json",
@@ -78,25 +78,25 @@ class LastBackupTest {
     }
 
     @Test
-    void aStoreNeedNotHaveWhatWentIntoAnother() throws IOException {
+    void watermarksApplyOnlyToTheStoreThatWasWritten() throws IOException {
         var used = new StoreAddress.Directory(directory.resolve("used"));
 
-        remember(used);
+        recordWrites(used);
 
         expectKnown(used);
         assertThat(LastBackup.highest(cluster, used).elsewhere()).isEmpty();
         var next = new StoreAddress.Directory(directory.resolve("next"));
         expectUnknown(next);
-        // It may be a copy that is to have all of it.
+        // The new store may be a copy, which should contain everything.
         assertThat(LastBackup.highest(cluster, next).elsewhere())
                 .contains(new Elsewhere(used.identity(), ARCHIVED));
     }
 
     @Test
-    void aBucketOfTheSameNameOnAnotherServerIsAnotherStore() throws IOException {
+    void sameBucketNameOnAnotherServerIsADifferentStore() throws IOException {
         var used = bucketAt("https://one.example.com");
 
-        remember(used);
+        recordWrites(used);
 
         expectKnown(used);
         expectUnknown(bucketAt("https://two.example.com"));
@@ -109,9 +109,8 @@ class LastBackupTest {
                         Optional.of(server), Optional.empty(), true, Optional.empty()));
     }
 
-    /// Which is no reason to overlook anything.
     @Test
-    void whatAnOlderProgramRememberedMayBeOfAnyStore() throws IOException {
+    void watermarkWithoutStoreAppliesToEveryStore() throws IOException {
         write(
                 "spool",
                 "archived.json",

@@ -22,44 +22,44 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 
-/// Drills of encrypted backups, whose records have no hash.
+/// Tests the results of scheduled drills. The records have no hash, as for encrypted backups.
 class DrillJobTest {
     @TempDir Path directory;
 
     @Test
-    void otherKeysThanAreKeptAreToldAndNotLookedForAgain() {
-        var drill = DrillServiceTest.drill(140, 8, Optional.of("8 keys are served and 9 are kept"));
+    void reportsKeyMismatchWithoutRetrying() {
+        var drill = DrillServiceTest.drill(140, 8, Optional.of("found 8 keys, expected 9"));
 
         var outcome = DrillJob.outcome(drill, Optional.empty());
 
-        assertThat(outcome.note()).isEqualTo("FAILED: 8 keys are served and 9 are kept");
+        assertThat(outcome.note()).isEqualTo("FAILED: found 8 keys, expected 9");
     }
 
     @Test
-    void membersThatDidNotServeMayDoSoAnotherTime() {
-        var drill = DrillServiceTest.drill(140, 0, Optional.of("it did not serve"));
+    void retriesWhenMembersDidNotStart() {
+        var drill = DrillServiceTest.drill(140, 0, Optional.of("the member did not start"));
 
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> DrillJob.outcome(drill, Optional.empty()));
     }
 
     @Test
-    void whatIsDamagedIsToldWithWhatToTypeAndNotLookedForAgain() {
-        var drill = DrillServiceTest.drill(140, 0, Optional.of("what is kept cannot be restored"));
+    void reportsCorruptionWithRemedyWithoutRetrying() {
+        var drill = DrillServiceTest.drill(140, 0, Optional.of("the backup cannot be restored"));
         var damage =
                 new OperatorException(
                         Failure.MISMATCH,
                         ErrorCode.BACKUP_DAMAGED,
-                        "backup x is damaged",
+                        "backup x is corrupt",
                         "Nothing was written.",
-                        "take the one before it: --to-snapshot w");
+                        "use the previous backup: --to-snapshot w");
 
         assertThat(DrillJob.outcome(drill, Optional.of(damage)))
                 .isEqualTo(
-                        Outcome.found("FAILED: backup x is damaged", "quorate backup now -c dev"));
+                        Outcome.found("FAILED: backup x is corrupt", "quorate backup now -c dev"));
     }
 
-    /// As an S3 store puts it.
+    /// Reports an interruption in the same preemption as the S3 store.
     private static Outcome fetchUntilInterrupted() throws IOException {
         while (!Thread.currentThread().isInterrupted()) {
             LockSupport.park();
@@ -69,24 +69,24 @@ class DrillJobTest {
 
     @Test
     @Timeout(60)
-    void oneThatGivesWayToACommandHasNotFailed() throws Exception {
-        var asked =
+    void preemptedDrillDoesNotCountAsFailed() throws Exception {
+        var locks =
                 (LockManager)
                         Proxy.newProxyInstance(
                                 LockManager.class.getClassLoader(),
                                 new Class<?>[] {LockManager.class},
                                 (_, _, _) -> Optional.of("a command"));
-        try (var way = Preemption.over(asked)) {
+        try (var preemption = Preemption.over(locks)) {
             assertThatExceptionOfType(OperatorException.class)
-                    .isThrownBy(
-                            () -> DrillJob.unlessAsked(way, DrillJobTest::fetchUntilInterrupted))
+                    .isThrownBy(() ->
+                            DrillJob.unlessAsked(preemption, DrillJobTest::fetchUntilInterrupted))
                     .satisfies(
                             problem -> assertThat(problem.code()).isEqualTo(ErrorCode.PREEMPTED));
         }
     }
 
     @Test
-    void anIdentityThatIsNoneIsToldBeforeTheDaemonBegins() {
+    void daemonRejectsMissingIdentityFileBeforeStarting() {
         var shell = new Shell(directory.resolve("home"));
 
         var refused = shell.type("daemon", "run", "--identity", directory.resolve("a").toString());

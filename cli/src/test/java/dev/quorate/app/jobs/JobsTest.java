@@ -13,36 +13,36 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.Optional;
 
-/// A snapshot by the clock, of which nobody reads the warnings.
+/// Tests the results of scheduled snapshots, whose warnings no user sees on a terminal.
 class JobsTest {
-    private static Captured passingOver(String why, Optional<OperatorException> damaged) {
+    private static Captured skippingMember(String why, Optional<OperatorException> damaged) {
         return new Captured(DrillServiceTest.BASE, Optional.empty(), List.of(why), damaged);
     }
 
     @Test
-    void aMemberWithDamagedDataIsFoundAlthoughAnotherGaveTheSnapshot() {
-        var unsound =
+    void reportsCorruptMemberEvenIfAnotherProvidedTheSnapshot() {
+        var corrupt =
                 new OperatorException(
                         Failure.MISMATCH,
                         ErrorCode.SNAPSHOT_CORRUPT,
-                        "the snapshot that member dev-2 gave is not sound",
+                        "the snapshot from member dev-2 is corrupt",
                         "It was not stored.",
                         "quorate member replace dev-2 -c dev");
 
-        var outcome = Jobs.outcome(passingOver(unsound.problem(), Optional.of(unsound)));
+        var outcome = Jobs.outcome(skippingMember(corrupt.problem(), Optional.of(corrupt)));
 
         assertThat(outcome.well()).isFalse();
         assertThat(outcome.note())
                 .isEqualTo(
-                        "backup %s was taken, but the snapshot that member dev-2 gave is not sound"
+                        "backup %s was created, but the snapshot from member dev-2 is corrupt"
                                 .formatted(DrillServiceTest.BASE.id()));
         assertThat(outcome.remedy()).isEqualTo("quorate member replace dev-2 -c dev");
     }
 
     @Test
-    void aMemberThatOnlyDidNotAnswerIsNoFinding() {
+    void succeedsWhenOneMemberDidNotRespond() {
         var outcome =
-                Jobs.outcome(passingOver("dev-2 gave no snapshot: DEADLINE", Optional.empty()));
+                Jobs.outcome(skippingMember("dev-2 gave no snapshot: DEADLINE", Optional.empty()));
 
         assertThat(outcome.well()).isTrue();
         assertThat(outcome.note()).endsWith("; warning: dev-2 gave no snapshot: DEADLINE");

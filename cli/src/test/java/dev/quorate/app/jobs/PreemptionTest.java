@@ -18,17 +18,17 @@ class PreemptionTest {
     @TempDir private Path directory;
 
     @Test
-    void aCommandThatAsksEndsTheWorkAndHasTheClusterThen() throws Exception {
-        var holds = new FileLockManager(directory);
+    void commandInterruptsTheJobAndGetsTheLock() throws Exception {
+        var locks = new FileLockManager(directory);
         var held = new CountDownLatch(1);
         Thread command;
-        try (var _ = holds.takeYielding(Role.REVIEW, "the scheduled drill", "daemon");
-                var way = Preemption.over(holds)) {
+        try (var _ = locks.takeYielding(Role.REVIEW, "the scheduled drill", "daemon");
+                var preemption = Preemption.over(locks)) {
             command =
                     Thread.ofVirtual()
                             .start(() -> {
                                 try (var _ =
-                                        holds.claim(
+                                        locks.claim(
                                                 Role.REVIEW,
                                                 "schedule run drill",
                                                 "ann",
@@ -40,7 +40,7 @@ class PreemptionTest {
                             });
             assertThatExceptionOfType(InterruptedException.class)
                     .isThrownBy(() -> held.await(30, TimeUnit.SECONDS));
-            assertThat(way.asked()).isTrue();
+            assertThat(preemption.asked()).isTrue();
         }
 
         assertThat(Thread.currentThread().isInterrupted()).isFalse();
@@ -49,11 +49,11 @@ class PreemptionTest {
     }
 
     @Test
-    void whatNobodyAsksForGoesOn() throws Exception {
-        var holds = new FileLockManager(directory);
-        try (var _ = holds.takeYielding(Role.REVIEW, "the scheduled drill", "daemon");
-                var way = Preemption.over(holds)) {
-            assertThat(way.asked()).isFalse();
+    void jobContinuesWhenNoCommandWaits() throws Exception {
+        var locks = new FileLockManager(directory);
+        try (var _ = locks.takeYielding(Role.REVIEW, "the scheduled drill", "daemon");
+                var preemption = Preemption.over(locks)) {
+            assertThat(preemption.asked()).isFalse();
         }
 
         assertThat(Thread.currentThread().isInterrupted()).isFalse();

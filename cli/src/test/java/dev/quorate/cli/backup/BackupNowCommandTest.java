@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// What is said before a database leaves this machine.
+/// Tests the warning that is printed before a backup is uploaded.
 class BackupNowCommandTest {
     @TempDir Path directory;
 
@@ -22,18 +22,18 @@ class BackupNowCommandTest {
         "https://minio.example.com:9000, false",
         "http://127.0.0.1:9000, false"
     })
-    void warnsWhenOthersCanReadTheBackupOnItsWay(String endpoint, boolean warns)
+    void warnsAboutUnencryptedUploadToRemoteHost(String endpoint, boolean warns)
             throws IOException {
         var shell = new Shell(directory.resolve("home"));
         shell.found("dev");
         var store = "--store s3://backups/dev --s3-region eu-1 --s3-endpoint " + endpoint;
         try (var cluster = shell.environment().app().clusters().open("dev");
-                // With it nothing is sent.
-                var _ = cluster.lock(Role.BACKUP, "backup now", "somebody")) {
+                // Holding the lock prevents the upload.
+                var _ = cluster.lock(Role.BACKUP, "backup now", "alice")) {
             var run = shell.type(("backup now -c dev " + store).split(" "));
 
             assertThat(run.exit()).as(run.err()).isEqualTo(9);
-            assertThat(run.err().contains("unencrypted by http")).isEqualTo(warns);
+            assertThat(run.err().contains("unencrypted over HTTP")).isEqualTo(warns);
         }
     }
 }

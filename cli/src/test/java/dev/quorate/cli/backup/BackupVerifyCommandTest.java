@@ -18,7 +18,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 
-/// What a look at a store takes from this machine's records, and leaves in them.
+/// Tests how `backup verify` reads and writes local state.
 class BackupVerifyCommandTest {
     @TempDir private Path directory;
     private Shell shell;
@@ -36,44 +36,43 @@ class BackupVerifyCommandTest {
             tail.event(false, new byte[] {1});
             tail.end(Instant.EPOCH, Instant.EPOCH);
             var around = new ActiveSegment.Surroundings(AuthState.UNKNOWN, List.of());
-            var sealed = tail.seal(directory, around, cluster.pki().signer());
-            opened.log(cluster).publish(sealed);
+            var segment = tail.seal(directory, around, cluster.pki().signer());
+            opened.log(cluster).publish(segment);
         }
     }
 
-    private String look() {
-        var look = shell.type("backup", "verify", "--share", "50%", "-c", "dev");
-        assertThat(look.exit()).as(look.err()).isZero();
-        assertThat(look.out()).contains("1 segments");
-        return look.err();
+    private String verify() {
+        var verify = shell.type("backup", "verify", "--share", "50%", "-c", "dev");
+        assertThat(verify.exit()).as(verify.err()).isZero();
+        assertThat(verify.out()).contains("1 segment ");
+        return verify.err();
     }
 
     @Test
-    void inTheHomeOfANewerQuorateItIsNothing() throws Exception {
-        var turn = directory.resolve("home/clusters/dev/records/verified-segment");
+    void savesNothingInStateDirectoryOfNewerVersion() throws Exception {
+        var cursor = directory.resolve("home/clusters/dev/records/verified-segment");
         var identity = directory.resolve("home/instance.json");
         var own = Files.readString(identity);
         Files.writeString(identity, "{\"format\": 2, \"managerUid\": \"x\"}");
 
-        assertThat(look()).contains("told and not kept");
-        assertThat(turn).doesNotExist();
+        assertThat(verify()).contains("results will not be saved");
+        assertThat(cursor).doesNotExist();
 
         Files.writeString(identity, own);
-        assertThat(look()).doesNotContain("not kept");
-        assertThat(turn).exists();
+        assertThat(verify()).doesNotContain("not be saved");
+        assertThat(cursor).exists();
     }
 
     @Test
-    void saysWhichRevisionsWaitForTheirSnapshot() throws Exception {
+    void reportsRevisionsThatWaitForTheirBaseSnapshot() throws Exception {
         var spool = Files.createDirectories(directory.resolve("home/clusters/dev/spool"));
-        assertThat(look()).doesNotContain("cannot be brought back");
+        assertThat(verify()).doesNotContain("cannot be restored");
 
         Files.writeString(spool.resolve("late-base"), "00000000000000c1-aa\n1\n1\ncompacted\n");
 
-        assertThat(look())
+        assertThat(verify())
                 .contains(
-                        "revisions 2 to 2 of lineage 00000000000000c1-aa cannot be brought back"
-                                + " yet",
+                        "revision 2 of lineage 00000000000000c1-aa cannot be restored until",
                         "quorate backup archive status -c dev");
     }
 }

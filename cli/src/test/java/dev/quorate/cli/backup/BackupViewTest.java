@@ -2,6 +2,7 @@ package dev.quorate.cli.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.app.backup.BackupInfo;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.restore.DrillServiceTest;
 import dev.quorate.backup.catalog.Backup;
@@ -12,6 +13,7 @@ import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.cli.Shell;
+import dev.quorate.cli.output.Documents;
 import dev.quorate.manager.spec.value.MemberId;
 
 import org.junit.jupiter.api.Test;
@@ -23,14 +25,14 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// What is proven of a backup, when, and on what that rests.
+/// Tests how the verification level, time and evidence of a backup are shown.
 class BackupViewTest {
     private static final Instant SPRING = Instant.parse("2026-03-01T00:00:00Z");
     private static final Instant SUMMER = Instant.parse("2026-07-01T00:00:00Z");
 
     @TempDir private Path directory;
 
-    private static VerificationRecord proof(
+    private static VerificationRecord verification(
             VerificationLevel level, Optional<VerificationEvidence> evidence, Instant at) {
         var of = DrillServiceTest.BASE;
         return new VerificationRecord(
@@ -45,26 +47,27 @@ class BackupViewTest {
                         DrillServiceTest.BASE,
                         new SignatureStatus.Unsigned(),
                         List.of(
-                                proof(level, Optional.of(evidence), SPRING),
-                                proof(VerificationLevel.STRUCTURE, Optional.empty(), SUMMER)),
+                                verification(level, Optional.of(evidence), SPRING),
+                                verification(
+                                        VerificationLevel.STRUCTURE, Optional.empty(), SUMMER)),
                         false,
                         true);
         var app = new Shell(directory.resolve("home")).environment().app();
         try (var cluster = app.clusters().open("dev");
                 var scope = BackupScope.own(app.stateDirectory(), cluster)) {
-            var view = new BackupView(backup, scope);
+            var info = BackupInfo.of(backup, scope);
 
-            assertThat(view.lines())
+            assertThat(BackupView.lines(info))
                     .contains(
-                            "Verified  %s   2026-03-01T00:00:00Z".formatted(level.text()),
-                            "Evidence  " + line);
-            assertThat(view.document().line())
+                            "Verified   %s at 2026-03-01T00:00:00Z".formatted(level.text()),
+                            "Evidence   " + line);
+            assertThat(Documents.line(info))
                     .contains("\"at\":\"2026-03-01T00:00:00Z\"", "\"evidence\":{", field);
         }
     }
 
     @Test
-    void aLaterLookThatWasLessCloseMakesItNoNewer() throws IOException {
+    void laterWeakerVerificationDoesNotChangeTheVerificationTime() throws IOException {
         new Shell(directory.resolve("home")).found("dev");
 
         expect(
@@ -75,7 +78,7 @@ class BackupViewTest {
         expect(
                 VerificationLevel.HASHKV,
                 new Sampled(List.of(new MemberId(10), new MemberId(11)), 100, -1, SPRING),
-                "the HashKV of %s and %s at revision 100, asked 2026-03-01T00:00:00Z"
+                "HashKV of %s and %s at revision 100, sampled 2026-03-01T00:00:00Z"
                         .formatted(new MemberId(10), new MemberId(11)),
                 "\"members\":[");
     }

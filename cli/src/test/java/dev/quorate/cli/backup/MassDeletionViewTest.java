@@ -4,18 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.quorate.app.backup.DeletionBurst;
+import dev.quorate.app.backup.KeyHistoryService;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.MassDeletion;
-import dev.quorate.backup.inspect.MassDeletionDetector;
 
 import org.junit.jupiter.api.Test;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 class MassDeletionViewTest {
-    private static List<String> notes(boolean living) {
+    private static List<String> notes(boolean clusterExists) {
         var burst =
                 new MassDeletion(
                         new LineageId("00000000000000c1-aa"),
@@ -26,20 +27,21 @@ class MassDeletionViewTest {
                         Instant.EPOCH,
                         Instant.EPOCH.plusSeconds(2),
                         true);
-        var bursts = new MassDeletionDetector(Duration.ofSeconds(10), 1, 50);
-        return new MassDeletionView("dev", living, List.of(burst), bursts, false, "").notes("all");
+        var items = List.of(DeletionBurst.of(burst, "dev", clusterExists, false, ""));
+        return MassDeletionView.notes(
+                new KeyHistoryService.Deletions(items, 0, List.of(), Optional.empty()));
     }
 
-    /// A key that was made and deleted within the burst is in no revision before it.
+    /// A key that was created and deleted within the burst is not in any earlier revision.
     @Test
-    void promisesNoMoreThanTheRevisionBeforeTheFirstDeletion() {
+    void namesTheRevisionBeforeTheFirstDeletion() {
         assertThat(notes(true).getFirst())
                 .startsWith("3 deletions under /registry/events/")
-                .endsWith("revision 40 is the last before the first of them");
+                .endsWith("the last revision before them is 40");
     }
 
     @Test
-    void keysGoBackOnlyIntoAClusterThatIsThere() {
+    void suggestsRestoringIntoTheClusterOnlyIfItExists() {
         assertThat(notes(true).getLast()).endsWith("--to-revision 40 --into dev");
         assertThat(notes(false).getLast()).endsWith("--to-revision 40");
     }

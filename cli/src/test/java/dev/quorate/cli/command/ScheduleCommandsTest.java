@@ -21,8 +21,8 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
 
-/// What persons tell the schedules of a cluster, and what these do then. A snapshot is due at half
-/// past two in Berlin, in the night before clocks are put forward there, and in that night.
+/// Tests the `backup schedule` commands. A snapshot is due at 02:30 in Berlin, on the night before
+/// daylight saving time starts and on that night.
 class ScheduleCommandsTest {
     private static final String NAME = "dev";
 
@@ -31,7 +31,7 @@ class ScheduleCommandsTest {
     private Shell shell;
 
     @BeforeEach
-    void found() throws IOException {
+    void createCluster() throws IOException {
         shell = new Shell(directory.resolve("home"), () -> now);
         shell.found(NAME);
         var file = directory.resolve("home/clusters/dev/cluster.yaml");
@@ -42,20 +42,20 @@ class ScheduleCommandsTest {
                 file, spec.replace(hourly, "cron: \"30 2 * * *\"\n      timeZone: Europe/Berlin"));
     }
 
-    private String typed(String... arguments) {
+    private String run(String... arguments) {
         var result = shell.type(arguments);
         assertThat(result.exit()).as(result.err()).isZero();
         return result.out() + result.err();
     }
 
-    /// What a daemon does at this moment.
-    private Optional<JobRun> daemon(String moment) throws IOException, InterruptedException {
-        return daemon(moment, _ -> Outcome.well("stored"));
+    /// Runs what the daemon would run at the given time.
+    private Optional<JobRun> daemon(String time) throws IOException, InterruptedException {
+        return daemon(time, _ -> Outcome.well("stored"));
     }
 
-    private Optional<JobRun> daemon(String moment, Job work)
+    private Optional<JobRun> daemon(String time, Job work)
             throws IOException, InterruptedException {
-        now = Instant.parse(moment);
+        now = Instant.parse(time);
         try (var cluster = shell.environment().app().clusters().open(NAME)) {
             return new ScheduleRunner(cluster, JobType.SNAPSHOT, work, "daemon", shell.clock())
                     .runIfDue();
@@ -63,8 +63,8 @@ class ScheduleCommandsTest {
     }
 
     @Test
-    void nextTellsTheTimesByTheClocksOfTheSchedule() {
-        assertThat(typed("backup", "schedule", "next", "snapshot", "--count", "3", "-c", NAME))
+    void nextShowsTimesInTheSchedulesTimeZone() {
+        assertThat(run("backup", "schedule", "next", "snapshot", "--count", "3", "-c", NAME))
                 .contains(
                         "2026-03-28T01:30:00Z  2026-03-28T02:30:00+01:00  snapshot",
                         "2026-03-29T01:00:00Z  2026-03-29T03:00:00+02:00  snapshot",
@@ -72,17 +72,17 @@ class ScheduleCommandsTest {
     }
 
     @Test
-    void aPausedScheduleIsShownWithItsReasonAndNotRun() throws Exception {
-        typed("backup", "schedule", "pause", "snapshot", "--reason", "audit", "-c", NAME);
+    void pausedScheduleShowsItsReasonAndDoesNotRun() throws Exception {
+        run("backup", "schedule", "pause", "snapshot", "--reason", "audit", "-c", NAME);
 
         assertThat(daemon("2026-03-28T01:30:00Z")).isEmpty();
-        assertThat(typed("backup", "schedule", "list", "-c", NAME))
+        assertThat(run("backup", "schedule", "list", "-c", NAME))
                 .containsPattern("snapshot +30 2 \\* \\* \\* +Europe/Berlin +paused")
-                .containsPattern("snapshot is paused by .+ since 2026-03-27T20:00:00Z: audit");
+                .containsPattern("snapshot was paused by .+ at 2026-03-27T20:00:00Z: audit");
     }
 
     @Test
-    void aScheduleThatFailsIsShownWithItsCauseAndWhatToType() throws Exception {
+    void failingScheduleShowsCauseAndRemedy() throws Exception {
         daemon(
                 "2026-03-28T01:30:00Z",
                 _ -> {
@@ -102,32 +102,32 @@ class ScheduleCommandsTest {
     }
 
     @Test
-    void aResumedScheduleGoesOnAtItsNextTimeAndMakesNothingUp() throws Exception {
-        typed("backup", "schedule", "pause", "snapshot", "--reason", "audit", "-c", NAME);
+    void resumedScheduleSkipsRunsMissedWhilePaused() throws Exception {
+        run("backup", "schedule", "pause", "snapshot", "--reason", "audit", "-c", NAME);
         now = Instant.parse("2026-03-28T08:00:00Z");
 
-        assertThat(typed("backup", "schedule", "resume", "snapshot", "-c", NAME))
-                .contains("snapshot of dev goes on, next at 2026-03-29T01:00:00Z");
+        assertThat(run("backup", "schedule", "resume", "snapshot", "-c", NAME))
+                .contains("Resumed the snapshot schedule of dev; next run at 2026-03-29T01:00:00Z");
         assertThat(daemon("2026-03-28T08:00:01Z")).isEmpty();
         assertThat(daemon("2026-03-29T01:00:00Z")).map(JobRun::result).contains("done");
     }
 
-    /// What a survey finds cannot be written down here.
+    /// A directory at the summary's path makes the scan fail.
     @Test
-    void whatWasDoneIsToldAlsoWhenTheStoreIsNotSurveyedAfterIt() throws IOException {
+    void runReportsItsResultWhenTheStoreScanFails() throws IOException {
         Files.createDirectories(directory.resolve("home/clusters/dev/records/store.json"));
 
-        assertThat(typed("backup", "schedule", "run", "verification", "-c", NAME))
+        assertThat(run("backup", "schedule", "run", "verification", "-c", NAME))
                 .contains(
-                        "verification done: 0 backups and 0 segments",
-                        "warning: the store was not surveyed: ");
+                        "Job verification succeeded: verified 0 backups and 0 segments",
+                        "warning: cannot update the summary of the backup store: ");
     }
 
     @Test
-    void ofTheTimesThatNobodyWasThereForOneIsMadeUp() throws Exception {
+    void catchesUpOnlyTheLastMissedRun() throws Exception {
         assertThat(daemon("2026-03-30T08:00:00Z")).map(JobRun::reason).contains("made up");
         assertThat(daemon("2026-03-30T08:00:01Z")).isEmpty();
-        assertThat(typed("backup", "schedule", "list", "--runs", "5", "-c", NAME))
+        assertThat(run("backup", "schedule", "list", "--runs", "5", "-c", NAME))
                 .containsPattern("snapshot +2026-03-30T00:30:00Z +2026-03-30T08:00:00Z +made up");
     }
 }

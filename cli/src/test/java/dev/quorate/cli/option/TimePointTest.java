@@ -30,12 +30,12 @@ class TimePointTest {
         "2026-01-02 03:04 UTC, 2026-01-02T03:04:00Z",
         "now-15m, 2026-05-01T11:45:00Z"
     })
-    void isReadWithItsZone(String text, Instant time) {
+    void parsesTimeWithZone(String text, Instant time) {
         assertThat(parse(text)).isEqualTo(time);
     }
 
     @Test
-    void withoutAZoneItIsRefusedWithBothReadings() {
+    void rejectsTimeWithoutZoneAndSuggestsUtcAndLocal() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> parse("2026-01-02T03:04:05"))
                 .withMessageContaining("2026-01-02T03:04:05Z")
@@ -44,7 +44,7 @@ class TimePointTest {
     }
 
     @Test
-    void whatTheClockShowedTwiceIsRefusedWithBothReadings() {
+    void rejectsRepeatedLocalTimeAndSuggestsBothOffsets() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> parse("2026-10-25 02:30 Europe/Berlin"))
                 .withMessageContaining("2026-10-25T02:30+02:00")
@@ -52,7 +52,7 @@ class TimePointTest {
     }
 
     @Test
-    void whatTheClockNeverShowedIsRefused() {
+    void rejectsSkippedLocalTime() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> parse("2026-03-29 02:30 Europe/Berlin"))
                 .withMessageContaining("does not exist");
@@ -71,7 +71,7 @@ class TimePointTest {
                 "2026-01-02T25:00:00Z",
                 "1767323045"
             })
-    void anythingElseIsRefusedWithWhatToWrite(String text) {
+    void rejectsMalformedTimes(String text) {
         assertThatIllegalArgumentException().isThrownBy(() -> parse(text));
     }
 }

@@ -1,0 +1,141 @@
+package dev.quorate.app.backup;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+
+import dev.quorate.app.AppContext;
+import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.status.ArchiverHeartbeat;
+import dev.quorate.backup.status.ArchiverStatus;
+import dev.quorate.backup.status.SpoolState;
+import dev.quorate.manager.observe.ClusterView;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/// Compares the archive in the store with the cluster's current revision.
+public record ArchiveService(AppContext app, BackupScope scope) {
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
+
+    /// The state of the archive.
+    ///
+    /// @param archivedAt when the newest segment ends; empty if there is no segment
+    /// @param clusterRevision empty if no member responds
+    /// @param behindRevisions empty if the two revisions cannot be compared
+    /// @param rolledBack whether the cluster is at a lower revision than the archive
+    public record Status(
+            String cluster,
+            Optional<String> lineage,
+            Optional<Long> archivedRevision,
+            Optional<Instant> archivedAt,
+            Optional<Long> clusterRevision,
+            Optional<Long> behindRevisions,
+            int segments,
+            SpoolState spool,
+            Optional<Archiver> daemon,
+            List<GapInfo> gaps,
+            @JsonIgnore List<WindowInfo.Unusable> unusable,
+            @JsonIgnore boolean rolledBack,
+            @JsonIgnore boolean healthy) {}
+
+    /// The last heartbeat of the daemon's archiver.
+    public record Archiver(
+            boolean running,
+            String state,
+            long receivedRevision,
+            long archivedRevision,
+            Optional<Instant> currentAsOf,
+            Optional<Boolean> usersChanged,
+            Optional<String> problem,
+            @JsonIgnore Instant reportedAt) {
+        boolean following() {
+            return running
+                    && state.equals(ArchiverStatus.State.FOLLOWING.text())
+                    && archivedRevision > 0;
+        }
+    }
+
+    /// A recorded gap in the archive.
+    ///
+    /// @param intended whether retention removed the revisions
+    public record GapInfo(
+            String lineage,
+            long firstRevision,
+            long lastRevision,
+            String reason,
+            Instant recordedAt,
+            @JsonIgnore boolean intended) {}
+
+    public Status status() throws IOException, InterruptedException {
+        // The archive is read before the cluster, so a lower cluster revision means a rollback.
+        var log = scope.log().catalogue();
+        var now = app.clock().instant();
+        var archiver = Optional.<Archiver>empty();
+        var view = Optional.<ClusterView>empty();
+        var spool = new SpoolState(0, 0);
+        if (scope.cluster().isPresent()) {
+            var cluster = scope.cluster().get();
+            archiver = ArchiverHeartbeat.read(cluster.state()).map(beat -> archiver(beat, now));
+            view = Optional.of(cluster.observe(PROBE_TIMEOUT));
+            spool = SpoolState.of(cluster.state());
+        }
+        var following =
+                scope.ownStore()
+                        ? archiver.filter(Archiver::following)
+                        : Optional.<Archiver>empty();
+        var newest = log.newest();
+        // There is no segment until something changes after the archiver's base snapshot.
+        var archived =
+                newest.map(LogCatalog.Entry::last)
+                        .or(() -> following.map(Archiver::archivedRevision));
+        var current = view.map(ClusterView::revision).filter(revision -> revision > 0);
+        var lag = archived.flatMap(last -> current.map(revision -> revision - last));
+        // A running archiver handles a rollback by starting a new lineage.
+        var rolledBack =
+                following.isEmpty()
+                        && view.filter(observed -> observed.quorum().held()).isPresent()
+                        && lag.orElse(0L) < 0;
+        return new Status(
+                scope.name(),
+                newest.map(entry -> entry.lineage().text()),
+                archived,
+                newest.map(entry -> entry.segment().notAfter()),
+                current,
+                rolledBack ? Optional.empty() : lag.map(revisions -> Math.max(0, revisions)),
+                log.segments().size(),
+                spool,
+                archiver,
+                log.gaps().stream().map(ArchiveService::gap).toList(),
+                WindowInfo.Unusable.of(log),
+                rolledBack,
+                archived.isPresent()
+                        && !rolledBack
+                        && log.missed().isEmpty()
+                        && log.alarming().isEmpty());
+    }
+
+    private static Archiver archiver(ArchiverHeartbeat beat, Instant now) {
+        return new Archiver(
+                beat.running(now),
+                beat.state(),
+                beat.receivedRevision(),
+                beat.archivedRevision(),
+                beat.currentAsOf(),
+                beat.usersChanged(),
+                Optional.of(beat.problem()).filter(problem -> !problem.isEmpty()),
+                beat.at());
+    }
+
+    private static GapInfo gap(Gap gap) {
+        return new GapInfo(
+                gap.lineage().text(),
+                gap.first(),
+                gap.last(),
+                gap.reason(),
+                gap.recordedAt(),
+                gap.intended());
+    }
+}

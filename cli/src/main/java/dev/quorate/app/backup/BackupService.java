@@ -1,0 +1,179 @@
+package dev.quorate.app.backup;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.annotation.JsonValue;
+
+import dev.quorate.Text;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.BuildVersion;
+import dev.quorate.app.Caller;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.backup.capture.SnapshotBackup;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.format.SignatureStatus;
+import dev.quorate.backup.inspect.ContentReader;
+import dev.quorate.backup.inspect.PathDepth;
+import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.LockManager.Role;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/// Creates, lists, inspects, exports and holds the backups of one cluster.
+public record BackupService(AppContext app, BackupScope scope) {
+    static final String READING = "Reading the backup catalog";
+
+    /// The backups in a store, oldest first.
+    public record Listing(List<BackupInfo> items, @JsonIgnore Catalog catalog) {}
+
+    /// A new backup.
+    ///
+    /// @param warnings problems that occurred while this backup was taken
+    /// @param storeCaveats limitations of the store that apply to every backup
+    public record Created(
+            @JsonValue BackupInfo backup, List<String> warnings, List<String> storeCaveats) {}
+
+    /// A backup with its contents, which are empty if the snapshot was not read.
+    public record Details(@JsonUnwrapped BackupInfo backup, Optional<BackupContents> contents) {}
+
+    /// A snapshot file that was written.
+    public record Exported(
+            String id, String file, long bytes, String sha256, @JsonIgnore BackupInfo backup) {}
+
+    /// The hold state of a backup after a change.
+    public record HoldState(String id, boolean held, @JsonIgnore boolean wasHeld) {}
+
+    /// Takes a snapshot, verifies it and uploads it.
+    ///
+    /// @param lockTimeout how long to wait for another backup operation
+    public Created create(Caller caller, Duration lockTimeout, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var cluster = scope.cluster().orElseThrow();
+        AppContext.requireNotDestroyed(cluster);
+        if (cluster.spec().backup().recipients().isEmpty()
+                && scope.address() instanceof StoreAddress.S3 s3
+                && s3.options().inTheClear()) {
+            progress.note(
+                    "warning: the backup is uploaded unencrypted over HTTP; use an https endpoint"
+                            + " or set backup.encryption.recipients in the spec");
+        }
+        try (var lock =
+                        cluster.lock(
+                                Role.BACKUP,
+                                "backup now -c " + cluster.name(),
+                                caller.user(),
+                                lockTimeout);
+                var transfer = progress.transfer()) {
+            var captured =
+                    new SnapshotBackup(
+                                    cluster,
+                                    scope.backups(),
+                                    BuildVersion.read(),
+                                    app.clock(),
+                                    transfer)
+                            .run(lock, scope.address());
+            var signature = new SignatureStatus.Signed(scope.trusted().orElseThrow());
+            var backup = new Backup(captured.manifest(), signature, captured.proof(), false);
+            return new Created(
+                    BackupInfo.of(backup, scope),
+                    captured.warnings(),
+                    scope.store().capabilities().caveats());
+        }
+    }
+
+    /// Returns the newest backup that is verified, trusted and not suspect.
+    public Optional<Backup> latestGood() throws IOException {
+        return scope.catalogue().latest(scope.trusted().orElseThrow());
+    }
+
+    public Listing list(ProgressListener progress) throws IOException {
+        try (var _ = progress.task(READING)) {
+            var catalog = scope.catalogue();
+            return new Listing(
+                    catalog.backups().stream().map(backup -> BackupInfo.of(backup, scope)).toList(),
+                    catalog);
+        }
+    }
+
+    /// Returns the backup with this ID or ID prefix.
+    public BackupInfo find(String id) throws IOException {
+        return BackupInfo.of(scope.find(id), scope);
+    }
+
+    /// Downloads a backup to scratch space and summarizes its keys.
+    ///
+    /// @param depth the number of path components to group keys by, or 0 for the default
+    /// @param top the number of largest keys to report
+    /// @return empty if the backup is encrypted and no identity was given
+    public Optional<BackupContents> contents(
+            BackupInfo backup, int depth, int top, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var manifest = backup.source().manifest();
+        if (!scope.backups().openable(manifest)) {
+            progress.note("The backup is encrypted. Use --identity FILE to show its contents.");
+            return Optional.empty();
+        }
+        var scratch = scope.scratch();
+        scratch.require(manifest.raw().bytes());
+        var file = scratch.file();
+        try (var transfer = progress.transfer()) {
+            scope.backups().fetch(manifest, file, transfer);
+            transfer.begun("inspecting " + manifest.id(), 0);
+            try (var snapshot = SnapshotFile.open(file)) {
+                return Optional.of(
+                        BackupContents.of(ContentReader.read(snapshot, new PathDepth(depth), top)));
+            }
+        } finally {
+            Files.deleteIfExists(file);
+        }
+    }
+
+    /// Writes a backup to a snapshot file, which appears only after it has been verified.
+    public Exported export(String id, Path file, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var backup = find(id);
+        if (!backup.trusted()) {
+            progress.note(
+                    "warning: the backup is not signed by this cluster's key (signer: %s)"
+                            .formatted(backup.signer()));
+        }
+        try (var transfer = progress.transfer()) {
+            scope.backups().fetch(backup.source().manifest(), file, transfer);
+        }
+        return new Exported(
+                backup.id(), file.toString(), backup.rawBytes(), backup.sha256(), backup);
+    }
+
+    /// Exempts a backup from retention.
+    public HoldState hold(String id, String reason) throws IOException, InterruptedException {
+        var cluster = scope.requireOwnership();
+        var backup = scope.find(id);
+        scope.backups().hold(backup.manifest(), Text.printable(reason), cluster.pki().signer());
+        return new HoldState(backup.id().toString(), true, backup.held());
+    }
+
+    /// Removes the hold from a backup.
+    public HoldState release(String id) throws IOException {
+        scope.requireOwnership();
+        var backup = scope.find(id);
+        return new HoldState(
+                backup.id().toString(), false, scope.backups().release(backup.manifest()));
+    }
+
+    /// Returns the revisions that can be restored from the store.
+    public WindowInfo window(ProgressListener progress) throws IOException {
+        try (var _ = progress.task(READING)) {
+            var log = scope.log().catalogue();
+            return WindowInfo.of(
+                    RecoveryWindow.of(scope.catalogue(), log, scope.trusted().orElseThrow()), log);
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package dev.quorate.app.backup;
+
+import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.backup.inspect.MassDeletion;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.manager.spec.value.DnsLabel;
+
+import java.time.Duration;
+import java.time.Instant;
+
+/// A burst of deletions under one prefix, with the commands that undo it.
+///
+/// @param keys the number of deletions
+/// @param timed false if `from` and `until` are only bounds on the time of the burst
+public record DeletionBurst(
+        String lineage,
+        String prefix,
+        String prefixBase64,
+        long keys,
+        long firstRevision,
+        long lastRevision,
+        long revisionBefore,
+        Instant from,
+        Instant until,
+        boolean timed,
+        String restoreAll,
+        String restoreKeys) {
+    /// Describes a burst.
+    ///
+    /// @param clusterExists whether the keys can be restored into the original cluster
+    /// @param severalLineages whether a revision is ambiguous without its lineage
+    /// @param options appended to the restore commands; empty or starting with a space
+    public static DeletionBurst of(
+            MassDeletion burst,
+            String cluster,
+            boolean clusterExists,
+            boolean severalLineages,
+            String options) {
+        var prefix = KeyText.of(burst.prefix());
+        var target = (severalLineages ? burst.lineage() + "@" : "") + burst.revisionBefore();
+        var restoreAll =
+                "quorate restore run -c %s --to-revision %s --as %s --local 1"
+                        .formatted(cluster, target, DnsLabel.beside(cluster, "-before"));
+        var restoreKeys =
+                "quorate restore keys -c %s --%s %s --to-revision %s%s"
+                        .formatted(
+                                cluster,
+                                burst.deletions() == 1 ? "key" : "prefix",
+                                ShellText.quoted(prefix),
+                                target,
+                                clusterExists ? " --into " + cluster : "");
+        return new DeletionBurst(
+                burst.lineage().text(),
+                prefix,
+                HistoryEntry.base64(burst.prefix()),
+                burst.deletions(),
+                burst.firstRevision(),
+                burst.lastRevision(),
+                burst.revisionBefore(),
+                burst.from(),
+                burst.until(),
+                burst.timed(),
+                restoreAll + options,
+                restoreKeys + options);
+    }
+
+    public Duration duration() {
+        return Duration.between(from, until);
+    }
+}

@@ -1,0 +1,80 @@
+package dev.quorate.app.backup;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+
+import dev.quorate.app.ProgressListener;
+import dev.quorate.backup.inspect.HistoryQuery;
+import dev.quorate.backup.inspect.HistoryVisitor;
+import dev.quorate.backup.inspect.MassDeletionDetector;
+import dev.quorate.backup.inspect.RevisionRange;
+import dev.quorate.backup.inspect.RevisionRange.Missing;
+import dev.quorate.backup.inspect.Timeline;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/// Searches the archive and the snapshots for changes to keys.
+public record KeyHistoryService(BackupScope scope) {
+    /// The bursts of deletions that a search found.
+    ///
+    /// @param omitted the number of smaller bursts beyond the limit
+    /// @param newest the newest part of the history; later changes were not searched
+    public record Deletions(
+            List<DeletionBurst> items,
+            long omitted,
+            List<HistoryEntry.Gap> gaps,
+            @JsonIgnore Optional<RevisionRange> newest) {}
+
+    /// Streams the matching changes to a visitor, and returns the newest part of the history.
+    public Optional<RevisionRange> read(
+            HistoryQuery query, HistoryVisitor visitor, ProgressListener progress)
+            throws IOException, InterruptedException {
+        return newest(search(query, visitor, progress));
+    }
+
+    /// Finds bursts of deletions.
+    ///
+    /// @param options appended to the suggested restore commands; empty or starting with a space
+    public Deletions findDeletions(
+            HistoryQuery query,
+            MassDeletionDetector detector,
+            String options,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        var timeline = search(query.deletions(), detector, progress);
+        var clusterExists = scope.living();
+        var severalLineages = timeline.chapters().size() > 1;
+        return new Deletions(
+                detector.found().stream()
+                        .map(burst ->
+                                DeletionBurst.of(
+                                        burst,
+                                        scope.name(),
+                                        clusterExists,
+                                        severalLineages,
+                                        options))
+                        .toList(),
+                detector.leftOut(),
+                detector.missing().stream().map(HistoryEntry::of).toList(),
+                newest(timeline));
+    }
+
+    private Timeline search(HistoryQuery query, HistoryVisitor visitor, ProgressListener progress)
+            throws IOException, InterruptedException {
+        try (var transfer = progress.transfer()) {
+            var history = scope.history(transfer);
+            history.read(query, visitor);
+            return history.timeline();
+        }
+    }
+
+    private static Optional<RevisionRange> newest(Timeline timeline) {
+        return timeline.chapters().stream()
+                .reduce((_, next) -> next)
+                .flatMap(last ->
+                        last.stretches().reversed().stream()
+                                .filter(range -> !(range instanceof Missing))
+                                .findFirst());
+    }
+}

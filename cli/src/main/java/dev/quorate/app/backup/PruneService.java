@@ -1,0 +1,118 @@
+package dev.quorate.app.backup;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+
+import dev.quorate.app.AppContext;
+import dev.quorate.app.Caller;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.backup.retention.PrunePlan;
+import dev.quorate.backup.retention.Pruner;
+import dev.quorate.backup.retention.RetentionPlan;
+import dev.quorate.backup.retention.RetentionPolicy;
+import dev.quorate.backup.retention.SegmentRetentionPlan;
+import dev.quorate.manager.state.LockManager.Role;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+
+/// Removes the backups and archive segments that the retention policy no longer requires.
+public record PruneService(AppContext app, BackupScope scope) {
+    /// A planned prune.
+    ///
+    /// @param lost revisions that the spec's retention policy covers but the plan removes
+    public record Plan(PrunePlan details, RetentionPolicy policy, List<Revisions> lost) {
+        /// Returns the result of a dry run, or of a plan that removes nothing.
+        public Result unapplied(boolean dryRun) {
+            return result(dryRun, Pruner.Done.NOTHING);
+        }
+
+        private Result result(boolean dryRun, Pruner.Done done) {
+            return new Result(
+                    dryRun,
+                    details.backups().kept().stream().map(this::item).toList(),
+                    details.backups().removed().stream().map(this::item).toList(),
+                    details.orphans().stream().map(orphan -> orphan.data().text()).toList(),
+                    details.log().lineages().stream().map(Segments::of).toList(),
+                    lost,
+                    done.bytes(),
+                    done);
+        }
+
+        private Item item(RetentionPlan.Verdict verdict) {
+            var manifest = details.backup(verdict).manifest();
+            return new Item(manifest.id().toString(), verdict.reason(), manifest.stored().bytes());
+        }
+    }
+
+    /// The result of a prune or a dry run.
+    public record Result(
+            boolean dryRun,
+            List<Item> kept,
+            List<Item> removed,
+            List<String> orphans,
+            List<Segments> archive,
+            List<Revisions> lostRevisions,
+            long freedBytes,
+            @JsonIgnore Pruner.Done done) {}
+
+    /// A backup, and the reason to keep or remove it.
+    public record Item(String id, String reason, long bytes) {}
+
+    /// The archive segments of one lineage that are kept and removed.
+    public record Segments(
+            String lineage,
+            String reason,
+            long keptSegments,
+            int removedSegments,
+            long removedBytes) {
+        static Segments of(SegmentRetentionPlan.OfLineage plan) {
+            return new Segments(
+                    plan.lineage().text(),
+                    plan.reason(),
+                    plan.kept(),
+                    plan.removed().size(),
+                    plan.removedBytes());
+        }
+    }
+
+    /// Plans a prune. `keep` and `window` override the spec if they are not null.
+    public Plan plan(@Nullable Integer keep, @Nullable Duration window, ProgressListener progress)
+            throws IOException {
+        var configured = ClusterStore.retention(scope.requireOwnership());
+        var policy =
+                new RetentionPolicy(
+                        keep == null ? configured.keep() : keep,
+                        window == null ? configured.window() : window,
+                        configured.daily(),
+                        configured.weekly());
+        try (var _ = progress.task(BackupService.READING)) {
+            var plan = pruner(policy).plan();
+            return new Plan(
+                    plan, policy, Revisions.of(plan.lostOf(configured, app.clock().instant())));
+        }
+    }
+
+    /// Applies a plan. The lock is taken only now, so a confirmation prompt never blocks a backup.
+    public Result apply(Plan plan, Caller caller, Duration lockTimeout, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var cluster = scope.cluster().orElseThrow();
+        try (var lock =
+                        cluster.lock(
+                                Role.BACKUP,
+                                "backup prune -c " + cluster.name(),
+                                caller.user(),
+                                lockTimeout);
+                var _ = progress.task("Removing expired backups and segments")) {
+            return plan.result(
+                    false, pruner(plan.policy()).carryOutShown(plan.details(), lock::check));
+        }
+    }
+
+    private Pruner pruner(RetentionPolicy policy) throws IOException {
+        var signer = scope.cluster().orElseThrow().pki().signer();
+        return new Pruner(scope.backups(), scope.log(), signer, policy, app.clock());
+    }
+}

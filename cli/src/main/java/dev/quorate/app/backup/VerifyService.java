@@ -1,0 +1,177 @@
+package dev.quorate.app.backup;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.BuildVersion;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.verify.BackupVerifier;
+import dev.quorate.backup.verify.RepositoryCheck;
+import dev.quorate.backup.verify.RepositoryProblem;
+import dev.quorate.backup.verify.VerificationReport;
+import dev.quorate.backup.verify.VerifyOptions;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.certs.VerifyingKey;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/// Reads backups and archive segments back from the store and verifies them.
+public record VerifyService(AppContext app, BackupScope scope) {
+    /// The result of a verification.
+    ///
+    /// @param items the backups that were checked, then all other objects that have a problem
+    /// @param pendingRevisions revisions that can be restored once a pending snapshot is uploaded
+    /// @param newestGood the newest backup without a known problem
+    public record Result(
+            List<Item> items,
+            int segments,
+            long bytes,
+            List<Revisions> pendingRevisions,
+            Optional<String> newestGood,
+            @JsonIgnore VerificationReport report) {}
+
+    /// The result for one backup or other object.
+    ///
+    /// @param affects the IDs of the backups that the problem affects
+    /// @param note the reason why the requested level was not reached
+    public record Item(
+            String id,
+            String level,
+            boolean ok,
+            Optional<String> problem,
+            List<String> affects,
+            List<Revisions> lostRevisions,
+            Optional<String> note) {}
+
+    /// Verifies one backup, or the newest if `id` is null.
+    public Result verifyBackup(
+            @Nullable String id, VerificationLevel level, ProgressListener progress)
+            throws IOException, InterruptedException {
+        try (var transfer = progress.transfer()) {
+            var check = check(progress, transfer);
+            var backup =
+                    id != null
+                            ? scope.find(id)
+                            : scope.catalogue().newest(trusted()).orElseThrow(this::noBackup);
+            return result(check.one(backup, level));
+        }
+    }
+
+    /// Verifies a percentage of all backups and segments, least recently verified first.
+    public Result verifyRepository(int percent, VerificationLevel level, ProgressListener progress)
+            throws IOException, InterruptedException {
+        try (var transfer = progress.transfer()) {
+            var report = check(progress, transfer).run(percent, level);
+            // An empty repository must not pass verification.
+            if (report.ok() && report.verdicts().isEmpty() && report.segments() == 0) {
+                throw noBackup();
+            }
+            return result(report);
+        }
+    }
+
+    private RepositoryCheck check(ProgressListener progress, TransferListener transfer)
+            throws IOException {
+        var trusted = trusted();
+        var cluster = scope.cluster();
+        // Results are signed and saved only by a user who can write to the state directory. The
+        // daemon could not read files that another user leaves in a directory store.
+        var signer =
+                cluster.isPresent() && cluster.get().state().writable()
+                        ? Optional.of(cluster.get().pki().signer())
+                        : Optional.<SigningKey>empty();
+        if (signer.isEmpty() && cluster.isPresent()) {
+            progress.note(
+                    "warning: the results will not be saved: %s belongs to another user or a newer version of Quorate"
+                            .formatted(scope.home().root()));
+        }
+        return new RepositoryCheck(
+                scope.backups(),
+                scope.log(),
+                trusted,
+                new VerifyOptions(signer, BuildVersion.read(), app.clock(), () -> {}),
+                cluster.isPresent()
+                        ? RepositoryCheck.Known.of(cluster.get().state(), scope.highest())
+                        : RepositoryCheck.Known.NOTHING,
+                scope.scratch(),
+                transfer);
+    }
+
+    private VerifyingKey trusted() {
+        return scope.trusted()
+                .orElseThrow(() ->
+                        new OperatorException(
+                                Failure.WRONG_KEY,
+                                ErrorCode.NO_SIGNER,
+                                "cannot verify: %s has no signing key for cluster %s"
+                                        .formatted(scope.address(), scope.name()),
+                                "Nothing was changed.",
+                                "quorate backup list -c %s  # shows the signer of each backup"
+                                        .formatted(scope.name())));
+    }
+
+    private OperatorException noBackup() {
+        return new OperatorException(
+                Failure.NOT_FOUND,
+                ErrorCode.NO_BACKUP,
+                "cluster %s has no backup in %s".formatted(scope.name(), scope.address()),
+                "Nothing was changed.",
+                "quorate backup now -c " + scope.name());
+    }
+
+    private static Result result(VerificationReport report) {
+        var items =
+                new ArrayList<>(
+                        report.verdicts().stream().map(verdict -> item(verdict, report)).toList());
+        var backups = items.stream().map(Item::id).collect(Collectors.toSet());
+        report.problems().stream()
+                .filter(problem -> !backups.contains(problem.object()))
+                .forEach(problem -> items.add(item(problem)));
+        return new Result(
+                items,
+                report.segments(),
+                report.bytes(),
+                Revisions.of(report.awaited()),
+                report.good().map(Object::toString),
+                report);
+    }
+
+    private static Item item(BackupVerifier.Verdict verdict, VerificationReport report) {
+        var id = verdict.backup().id().toString();
+        var lost =
+                report.problems().stream()
+                        .filter(problem -> problem.object().equals(id))
+                        .flatMap(problem -> problem.affected().stream())
+                        .toList();
+        return new Item(
+                id,
+                verdict.level().text(),
+                verdict.ok(),
+                verdict.problem(),
+                verdict.ok() ? List.of() : List.of(id),
+                Revisions.of(lost),
+                verdict.note());
+    }
+
+    private static Item item(RepositoryProblem problem) {
+        return new Item(
+                problem.object(),
+                VerificationLevel.DAMAGED.text(),
+                false,
+                Optional.of(problem.problem()),
+                List.of(),
+                Revisions.of(problem.affected()),
+                Optional.empty());
+    }
+}

@@ -1,0 +1,182 @@
+package dev.quorate.app.jobs;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.Caller;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.ResultJson;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.schedule.JobType;
+import dev.quorate.backup.schedule.Schedule;
+import dev.quorate.backup.schedule.SchedulePause;
+import dev.quorate.backup.schedule.ScheduleRecords;
+import dev.quorate.backup.schedule.ScheduleRunner;
+import dev.quorate.manager.control.Cluster;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+
+/// Lists, pauses, resumes and runs the scheduled jobs of a cluster. No daemon is required.
+public record ScheduleService(AppContext app) {
+    /// The schedules of a cluster.
+    public record Listing(List<ScheduleInfo> items, @JsonIgnore boolean daemonRunning) {}
+
+    /// An upcoming run.
+    ///
+    /// @param local the time in the schedule's time zone
+    public record Upcoming(String name, Instant at, String local) {}
+
+    /// A schedule that was paused.
+    public record Paused(String cluster, String schedule, boolean paused) {}
+
+    /// A schedule that was resumed.
+    public record Resumed(
+            String cluster,
+            String schedule,
+            boolean paused,
+            Optional<Instant> next,
+            @JsonIgnore boolean wasPaused) {}
+
+    /// A run that a user requested.
+    public record RunResult(String cluster, String schedule, ScheduleInfo.Run run) {}
+
+    /// Lists the schedules, each with at most `runs` of its most recent runs.
+    public Listing list(@Nullable String clusterName, int runs) throws IOException {
+        try (var cluster = app.open(clusterName)) {
+            var records = new ScheduleRecords(cluster.state());
+            var history = records.runs();
+            var now = app.clock().instant();
+            var items =
+                    records.schedules(cluster.spec()).stream()
+                            .map(schedule -> ScheduleInfo.of(schedule, history, runs, now))
+                            .toList();
+            return new Listing(items, cluster.daemon().isPresent());
+        }
+    }
+
+    /// Returns the next `count` runs of one schedule, or of each if `name` is null.
+    public ResultJson.Items<Upcoming> next(
+            @Nullable String clusterName, @Nullable String name, int count) throws IOException {
+        try (var cluster = app.open(clusterName)) {
+            var schedules =
+                    name == null
+                            ? new ScheduleRecords(cluster.state()).schedules(cluster.spec())
+                            : List.of(find(cluster, name));
+            var runs = new ArrayList<Upcoming>();
+            for (var schedule : schedules) {
+                var at = schedule.nextAfter(app.clock().instant());
+                for (int i = 0; i < count && at.isPresent(); i++) {
+                    var local = at.get().atZone(schedule.timetable().zone());
+                    runs.add(
+                            new Upcoming(
+                                    schedule.kind().text(),
+                                    at.get(),
+                                    DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(local)));
+                    at = schedule.nextAfter(at.get());
+                }
+            }
+            runs.sort(Comparator.comparing(Upcoming::at));
+            return new ResultJson.Items<>(runs);
+        }
+    }
+
+    public Paused pause(String clusterName, String name, String reason, Caller caller)
+            throws IOException {
+        try (var cluster = app.open(clusterName);
+                var _ = app.stateDirectory().lock()) {
+            var schedule = find(cluster, name);
+            var pause = new SchedulePause.Pause(caller.user(), reason, app.clock().instant());
+            new ScheduleRecords(cluster.state())
+                    .write(schedule.kind(), schedule.order().paused(pause));
+            return new Paused(cluster.name(), schedule.kind().text(), true);
+        }
+    }
+
+    public Resumed resume(String clusterName, String name) throws IOException {
+        try (var cluster = app.open(clusterName);
+                var _ = app.stateDirectory().lock()) {
+            var schedule = find(cluster, name);
+            var paused = schedule.order().pause().isPresent();
+            var now = app.clock().instant();
+            if (paused) {
+                new ScheduleRecords(cluster.state())
+                        .write(schedule.kind(), schedule.order().resumed(now));
+            }
+            return new Resumed(
+                    cluster.name(),
+                    schedule.kind().text(),
+                    false,
+                    schedule.timetable().nextAfter(now),
+                    paused);
+        }
+    }
+
+    /// Runs a job now and records the run in the schedule's history.
+    public RunResult run(
+            String clusterName,
+            String name,
+            Caller caller,
+            Duration lockTimeout,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        try (var cluster = app.open(clusterName)) {
+            var type = find(cluster, name).kind();
+            var jobs = Jobs.of(app, version -> app.binaries(version, progress), AgeIdentities.NONE);
+            var job = Objects.requireNonNull(jobs.byKind().get(type));
+            var run =
+                    new ScheduleRunner(cluster, type, job, caller.user(), app.clock())
+                            .runNow(lockTimeout);
+            try {
+                jobs.survey(cluster);
+            } catch (OperatorException | IOException e) {
+                // The job itself has completed, so its result is still reported.
+                progress.note(
+                        "warning: cannot update the summary of the backup store: "
+                                + e.getMessage());
+            }
+            return new RunResult(cluster.name(), run.kind(), ScheduleInfo.Run.of(run));
+        }
+    }
+
+    private static Schedule find(Cluster cluster, String name) throws IOException {
+        var names = Arrays.stream(JobType.values()).map(JobType::text).toList();
+        var index = names.indexOf(name.toLowerCase(Locale.ROOT));
+        if (index < 0) {
+            throw new OperatorException(
+                    Failure.BAD_INPUT,
+                    ErrorCode.NO_SUCH_SCHEDULE,
+                    "unknown schedule '%s'; expected one of: %s"
+                            .formatted(name, String.join(", ", names)),
+                    "Nothing was changed.",
+                    "quorate backup schedule list -c " + cluster.name());
+        }
+        var schedule =
+                new ScheduleRecords(cluster.state())
+                        .schedule(JobType.values()[index], cluster.spec());
+        if (schedule.isEmpty()) {
+            throw new OperatorException(
+                    Failure.NOT_FOUND,
+                    ErrorCode.NOT_SCHEDULED,
+                    "the spec of %s has no %s schedule".formatted(cluster.name(), names.get(index)),
+                    "Nothing was changed.",
+                    "add the schedule to a copy of %s\nquorate cluster apply -c %s -f COPY"
+                            .formatted(cluster.state().specFile(), cluster.name()));
+        }
+        return schedule.get();
+    }
+}

@@ -1,0 +1,44 @@
+package dev.quorate.cli.backup;
+
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.StoreOptions;
+
+import picocli.CommandLine.Mixin;
+
+import java.io.IOException;
+
+/// The base class of commands that work on the backup repository of one cluster.
+abstract class RepositoryCommand extends BaseCommand {
+    static final String ID_HELP = "Backup ID, or a unique prefix of it.";
+
+    @Mixin ClusterOption option;
+    @Mixin StoreOptions store;
+    @Mixin OutputOptions output;
+
+    /// Opens the repository of any cluster, including one that exists only in the store.
+    final BackupScope openForReading() throws IOException {
+        var scope = BackupScope.named(app(), option.name, store.address(spec.commandLine()));
+        scope.tellTrust(terminal());
+        return scope;
+    }
+
+    /// Opens the repository of a cluster in the state directory.
+    final BackupScope openForWriting() throws IOException {
+        return BackupScope.required(app(), option.required(), store.address(spec.commandLine()));
+    }
+
+    /// Suggests a command for the same store.
+    final void suggest(String command) {
+        terminal().next(store.completed(command));
+    }
+
+    /// Suggests a restore of a backup into a new cluster.
+    final void suggestRestore(String cluster, String id) {
+        suggest(
+                "quorate restore plan -c %s --to-snapshot %s --as NAME --local 3"
+                        .formatted(cluster, id));
+    }
+}
