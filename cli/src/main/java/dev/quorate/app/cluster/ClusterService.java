@@ -1,19 +1,114 @@
 package dev.quorate.app.cluster;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.observe.DataOwner;
+import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// Plans changes to a whole cluster and answers questions about it.
+/// Plans changes to a whole cluster and answers questions about it. [ChangeService] applies the
+/// plans.
 public record ClusterService(AppContext app) {
+
+    /// Short, because flags are read from the process's command line and need no response from the
+    /// member.
+    private static final Duration FLAG_PROBE_TIMEOUT = Duration.ofMillis(500);
+
+    /// A member that runs with flags that differ from the spec. Restarting it is left to the
+    /// operator.
+    public record FlagDrift(String member, List<String> differences) {}
+
+    /// Plans reconciling the cluster with a spec.
+    ///
+    /// @param file a changed spec; null for the stored one
+    public ChangePlan planApply(Cluster cluster, @Nullable Path file, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var desired =
+                file == null
+                        ? cluster.spec()
+                        : new SpecLoader(app, progress).readChange(file, cluster);
+        return new ChangeService(app)
+                .plan(
+                        cluster,
+                        new Intent.Reconcile(),
+                        desired,
+                        "cluster apply -c " + cluster.name());
+    }
+
+    /// Plans changing the number of voters. A local cluster gets more hosts if it needs them.
+    public ChangePlan planScale(Cluster cluster, int voters)
+            throws IOException, InterruptedException {
+        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var desired =
+                LocalHostAllocator.withRoomFor(app, cluster.spec(), view, voters)
+                        .withMembers(voters);
+        return new ChangeService(app)
+                .plan(
+                        cluster,
+                        new Intent.Reconcile(),
+                        desired,
+                        "cluster scale %d -c %s".formatted(voters, cluster.name()));
+    }
+
+    /// Plans a leadership transfer.
+    ///
+    /// @param member the name or ID of the new leader; null to let the planner choose
+    public ChangePlan planLeaderMove(Cluster cluster, @Nullable String member)
+            throws IOException, InterruptedException {
+        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var leader =
+                view.leader()
+                        .orElseThrow(() ->
+                                new OperatorException(
+                                        Failure.REFUSED,
+                                        ErrorCode.NO_LEADER,
+                                        "cannot transfer leadership: the healthy voters report no"
+                                                + " common leader",
+                                        "Nothing was changed.",
+                                        "quorate cluster status -c " + cluster.name()));
+        var target =
+                Optional.ofNullable(member)
+                        .map(name -> MemberHosts.member(view, name, cluster.name()).member().id());
+        var command =
+                "cluster leader move %s-c %s"
+                        .formatted(member == null ? "" : member + " ", cluster.name());
+        return new ChangeService(app)
+                .plan(cluster, new Intent.MoveLeader(leader.member().id(), target), command);
+    }
+
+    /// Plans stopping all members and quarantining their data.
+    public ChangePlan planDestroy(Cluster cluster) throws IOException, InterruptedException {
+        return new ChangeService(app)
+                .plan(cluster, new Intent.Destroy(), "cluster destroy " + cluster.name());
+    }
+
+    /// Returns the members that are running with other flags than the plan's spec sets.
+    public List<FlagDrift> flagDrift(ChangePlan plan) throws IOException, InterruptedException {
+        return plan.cluster().observe(plan.desired(), FLAG_PROBE_TIMEOUT).hosts().stream()
+                .filter(host -> !host.signs().drift().isEmpty())
+                .map(host ->
+                        new FlagDrift(
+                                host.identity().map(DataOwner::member).orElse(host.host().name()),
+                                host.signs().drift()))
+                .toList();
+    }
 
     /// Returns the environment variables that connect etcdctl to the cluster.
     public Map<String, String> etcdctlVariables(Cluster cluster)
@@ -29,6 +124,14 @@ public record ClusterService(AppContext app) {
         variables.put("ETCDCTL_CERT", client.certificateFile().toString());
         variables.put("ETCDCTL_KEY", client.keyFile().toString());
         return variables;
+    }
+
+    /// Returns the directory of the etcdctl that matches the cluster's version, and installs it if
+    /// needed.
+    public Path etcdctlDirectory(Cluster cluster, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var parent = app.binaries(cluster.spec().version(), progress).etcdctl().getParent();
+        return parent == null ? Path.of(".") : parent;
     }
 
     /// Tells the user if a new cluster does not use the default backup store because an earlier

@@ -1,116 +1,85 @@
 package dev.quorate.app.cluster;
 
-import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
-import dev.quorate.cli.cluster.ClusterListCommand;
-import dev.quorate.cli.command.Terminal;
-import dev.quorate.cli.output.Document;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.state.Journal.Operation;
-import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.manager.state.file.StateDirectory;
 
-import java.io.IOException;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
+import java.time.Instant;
+import java.util.Optional;
 
-/// An operation in the journal of one of the clusters of this home.
+/// An operation in the journal of a cluster.
 ///
-/// @param held whether somebody alive holds the cluster now
-public record JournaledOperation(String cluster, Operation operation, boolean held) {
-    /// How far an operation is.
+/// @param locked whether a running process holds the cluster's operation lock
+public record JournaledOperation(String cluster, Operation operation, boolean locked) {
+
+    /// The progress of an operation.
     public enum State {
-        /// Somebody works on it.
+        /// A process is working on the operation.
         RUNNING,
-        /// It stopped before its end, and nobody works on it.
+        /// The operation is unfinished and no process is working on it.
         INTERRUPTED,
-        /// It has ended, well or not.
+        /// The operation has finished, successfully or not.
         CLOSED
     }
 
-    /// Of all clusters, destroyed ones included, oldest first.
+    /// An operation without its steps.
     ///
-    /// @param unreadable is given the clusters whose records cannot be read, and why
-    public static List<JournaledOperation> all(
-            StateDirectory home, Map<String, Exception> unreadable) throws IOException {
-        var all = new ArrayList<JournaledOperation>();
-        for (var name : home.clusters()) {
-            try {
-                var cluster = home.cluster(name).orElseThrow();
-                var held = cluster.locks().holder(Role.OPERATION).isPresent();
-                for (var operation : cluster.journal().operations()) {
-                    all.add(new JournaledOperation(name, operation, held));
-                }
-            } catch (OperatorException | IOException damaged) {
-                // The others are wanted all the more then.
-                unreadable.put(name, damaged);
-            }
-        }
-        all.sort(Comparator.comparing(one -> one.operation().openedAt()));
-        return all;
-    }
+    /// @param result empty while the operation is unfinished
+    public record Summary(
+            String id,
+            String cluster,
+            String command,
+            Instant since,
+            String user,
+            State state,
+            long stepsDone,
+            Optional<String> result) {}
 
-    /// @throws OperatorException [Failure#NOT_FOUND] when no cluster's journal has it that can be
-    ///   read
-    public static JournaledOperation named(StateDirectory home, String id, Terminal terminal)
-            throws IOException {
-        var unreadable = new LinkedHashMap<String, Exception>();
-        var named =
-                all(home, unreadable).stream()
-                        .filter(one -> one.operation().id().equals(id))
-                        .findFirst();
-        if (named.isEmpty()) {
-            unreadable.forEach((name, why) -> ClusterListCommand.warn(terminal, name, why));
-            throw new OperatorException(
-                    Failure.NOT_FOUND,
-                    ErrorCode.NO_SUCH_OPERATION,
-                    "no operation '%s' in %s".formatted(id, home.root()),
-                    "Nothing was changed.",
-                    "quorate ops list --all");
-        }
-        return named.get();
-    }
+    /// An operation with all of its steps.
+    public record Details(@JsonUnwrapped HistoryItem item, String cluster, State state) {}
 
     public State state() {
         if (operation.closed()) {
             return State.CLOSED;
         }
-        return held ? State.RUNNING : State.INTERRUPTED;
+        return locked ? State.RUNNING : State.INTERRUPTED;
     }
 
-    /// What goes on with it when it was interrupted.
-    public String next() {
-        return operation.planned()
-                ? switch (operation.intent()) {
-                    case Intent.Restore _, Intent.Destroy _ -> "quorate " + operation.command();
-                    case Intent.Repair _ -> "quorate cluster apply -c " + cluster;
-                    case Intent.Create _,
-                            Intent.Reconcile _,
-                            Intent.Replace _,
-                            Intent.Remove _,
-                            Intent.Promote _,
-                            Intent.Start _,
-                            Intent.Stop _,
-                            Intent.Restart _,
-                            Intent.MoveLeader _ ->
-                            "quorate ops resume " + operation.id();
-                }
-                : "quorate " + operation.command();
+    /// Returns the command that resumes the operation after an interruption.
+    public String resumeCommand() {
+        if (!operation.planned()) {
+            return "quorate " + operation.command();
+        }
+        return switch (operation.intent()) {
+            case Intent.Restore _, Intent.Destroy _ -> "quorate " + operation.command();
+            case Intent.Repair _ -> "quorate cluster apply -c " + cluster;
+            case Intent.Create _,
+                    Intent.Reconcile _,
+                    Intent.Replace _,
+                    Intent.Remove _,
+                    Intent.Promote _,
+                    Intent.Start _,
+                    Intent.Stop _,
+                    Intent.Restart _,
+                    Intent.MoveLeader _ ->
+                    "quorate ops resume " + operation.id();
+        };
     }
 
-    public Document document() {
-        return new Document()
-                .with("id", operation.id())
-                .with("cluster", cluster)
-                .with("what", operation.command())
-                .with("since", operation.openedAt().toString())
-                .with("person", operation.person())
-                .with("state", state().name())
-                .with("stepsDone", operation.stepsDone())
-                .with("result", operation.closed() ? operation.result() : null);
+    public Details details() {
+        return new Details(HistoryItem.of(operation), cluster, state());
+    }
+
+    Summary summary() {
+        return new Summary(
+                operation.id(),
+                cluster,
+                operation.command(),
+                operation.openedAt(),
+                operation.person(),
+                state(),
+                operation.stepsDone(),
+                operation.closed() ? Optional.of(operation.result()) : Optional.empty());
     }
 }

@@ -8,14 +8,15 @@ import dev.quorate.manager.spec.local.LocalClusterSpec;
 
 import java.io.IOException;
 
-/// Gives a cluster whose hosts are all on this machine as many hosts as it needs.
-public final class LocalHostAllocator {
+/// Adds hosts to the spec of a cluster that runs entirely on this machine.
+final class LocalHostAllocator {
     private LocalHostAllocator() {}
 
-    /// @param view of the hosts that it has
-    public static ClusterSpec of(AppContext app, ClusterSpec spec, ClusterView view, int members)
+    /// Returns the spec with enough hosts for `members` members. A spec with remote hosts is
+    /// returned unchanged.
+    static ClusterSpec withRoomFor(AppContext app, ClusterSpec spec, ClusterView view, int members)
             throws IOException {
-        var missing = members - places(view);
+        var missing = members - usableHosts(view);
         if (missing <= 0 || !spec.hosts().stream().allMatch(HostSpec::local)) {
             return spec;
         }
@@ -27,30 +28,30 @@ public final class LocalHostAllocator {
                         app.stateDirectory().root().resolve("data").resolve(spec.name()));
     }
 
-    /// Hosts that carry a member or can be given one, which a dead disk cannot. Where nobody says
-    /// who the members are, all count.
-    private static int places(ClusterView view) {
-        var carrying = view.members().stream().flatMap(seen -> seen.host().stream()).toList();
+    /// Counts the hosts that have a member or can take one, which excludes a host with a failed
+    /// disk. Without a member list, every host counts.
+    private static int usableHosts(ClusterView view) {
+        var occupied = view.members().stream().flatMap(member -> member.host().stream()).toList();
         return (int)
                 view.hosts().stream()
                         .filter(at ->
                                 view.membership().isEmpty()
-                                        || carrying.contains(at)
+                                        || occupied.contains(at)
                                         || at.reusable())
                         .count();
     }
 
-    /// The same for a successor that cannot have the place of its predecessor, or not yet: one host
-    /// more than members, the free one for the next time. Who has written down other places for
-    /// members is given none here.
-    public static ClusterSpec withSpare(AppContext app, ClusterSpec spec, ClusterView view)
+    /// Returns the spec with one more host than members, for a replacement that cannot use the old
+    /// member's host. The host that is freed serves the next replacement. A spec with user-chosen
+    /// addresses or data directories is returned unchanged.
+    static ClusterSpec withSpare(AppContext app, ClusterSpec spec, ClusterView view)
             throws IOException {
-        var home = app.stateDirectory().root();
+        var stateRoot = app.stateDirectory().root();
         return spec.hosts().stream()
                         .allMatch(host ->
                                 host.address().equals(LocalClusterSpec.ADDRESS)
-                                        && host.dataDir().startsWith(home))
-                ? of(app, spec, view, spec.members() + 1)
+                                        && host.dataDir().startsWith(stateRoot))
+                ? withRoomFor(app, spec, view, spec.members() + 1)
                 : spec;
     }
 }

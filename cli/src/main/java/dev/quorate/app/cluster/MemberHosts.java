@@ -9,23 +9,20 @@ import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
-
-import picocli.CommandLine;
-import picocli.CommandLine.ParameterException;
 
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Which hosts carry members, and which one a person means.
+/// Finds members and hosts by the names and IDs that users give, and checks whether a host is free.
 public final class MemberHosts {
     private MemberHosts() {}
 
-    /// The hosts that carry a member of this cluster, by their records alone: nobody is asked. One
-    /// whose disk hangs may carry one that serves all the same.
+    /// Returns the hosts that have a member of this cluster, according to their identity records;
+    /// no member is contacted. A host whose disk hangs is included, because its member may still be
+    /// serving.
     public static List<HostSpec> occupied(Cluster cluster)
             throws IOException, InterruptedException {
         var uid = cluster.record().uid();
@@ -41,21 +38,21 @@ public final class MemberHosts {
                                 .isPresent()) {
                     hosts.add(host);
                 }
-            } catch (IOException dead) {
-                // Nothing of it can be used, and the others are wanted all the more.
+            } catch (IOException unusable) {
+                // An unusable host must not hide the others.
             }
         }
         return hosts.isEmpty() ? cluster.spec().hosts() : hosts;
     }
 
-    /// The member that a name or an id means.
+    /// Finds a member by name or ID.
     public static MemberView member(ClusterView view, String nameOrId, String cluster) {
         return view.members().stream()
-                .filter(seen ->
-                        seen.member().name().equals(nameOrId)
-                                || seen.member().id().toString().equals(nameOrId)
-                                || sameId(seen.member().id(), nameOrId)
-                                || carries(seen, nameOrId))
+                .filter(candidate ->
+                        candidate.member().name().equals(nameOrId)
+                                || candidate.member().id().toString().equals(nameOrId)
+                                || sameId(candidate.member().id(), nameOrId)
+                                || matchesIdentity(candidate, nameOrId))
                 .findFirst()
                 .orElseThrow(() ->
                         view.membership().isPresent()
@@ -71,44 +68,45 @@ public final class MemberHosts {
         }
     }
 
-    /// A new member has no name in the list until it has read the log, and its record has no id
-    /// until it was seen to serve.
-    private static boolean carries(MemberView seen, String name) {
-        var id = seen.member().id();
-        return seen.host()
+    /// Matches by the host's identity record. A new member has no name in the member list until it
+    /// has read the log, and its record has no ID until it has been healthy once.
+    private static boolean matchesIdentity(MemberView candidate, String name) {
+        var id = candidate.member().id();
+        return candidate
+                .host()
                 .flatMap(HostView::identity)
-                .filter(who -> who.ours() && who.member().equals(name))
-                .filter(who -> who.id().map(id::equals).orElse(true))
+                .filter(owner -> owner.ours() && owner.member().equals(name))
+                .filter(owner -> owner.id().map(id::equals).orElse(true))
                 .isPresent();
     }
 
-    /// The host of a member, by name, id or host name; works without a quorum.
+    /// Finds a host by its name or by its member's name or ID. Works without quorum.
     public static HostView host(ClusterView view, String text, String cluster) {
         return view.hosts().stream()
                 .filter(at ->
                         at.host().name().equals(text)
                                 || at.identity()
-                                        .filter(who -> who.ours())
-                                        .filter(who ->
-                                                who.member().equals(text)
-                                                        || who.id()
+                                        .filter(owner -> owner.ours())
+                                        .filter(owner ->
+                                                owner.member().equals(text)
+                                                        || owner.id()
                                                                 .filter(id -> sameId(id, text))
                                                                 .isPresent())
                                         .isPresent())
                 .findFirst()
                 .or(() ->
                         view.members().stream()
-                                .filter(seen ->
-                                        seen.member().name().equals(text)
-                                                || sameId(seen.member().id(), text))
-                                .flatMap(seen -> seen.host().stream())
+                                .filter(candidate ->
+                                        candidate.member().name().equals(text)
+                                                || sameId(candidate.member().id(), text))
+                                .flatMap(candidate -> candidate.host().stream())
                                 .findFirst())
                 .orElseThrow(() -> unknown(text, cluster));
     }
 
-    /// How many voters there are, by a list that the quorum has confirmed. With a number from an
-    /// old list, or from none, the specification would ask for fewer members than there are, and
-    /// they would be removed.
+    /// Returns the number of voters in a member list that a quorum has confirmed. A count from a
+    /// stale or missing list could put too few members into the spec, and the surplus would be
+    /// removed.
     public static int voters(ClusterView view, String cluster) {
         if (view.membership().isEmpty()) {
             throw unreachable(cluster);
@@ -117,66 +115,74 @@ public final class MemberHosts {
             throw new OperatorException(
                     Failure.REFUSED,
                     ErrorCode.STALE_VIEW,
-                    "no quorum confirms who the members of cluster %s are".formatted(cluster),
+                    "cannot confirm the member list of cluster \"%s\": no quorum read succeeded"
+                            .formatted(cluster),
                     "Nothing was changed.",
-                    "bring the members back that do not serve: quorate cluster apply -c "
-                            + cluster);
+                    "quorate cluster apply -c %s  # bring the unhealthy members back"
+                            .formatted(cluster));
         }
         return view.voters().size();
     }
 
-    /// @param label of the argument that names the host
-    public static void requireKnown(
-            ClusterSpec spec, String host, String label, CommandLine commandLine) {
-        if (spec.host(host).isEmpty()) {
-            throw new ParameterException(
-                    commandLine, "%s: no host '%s' in the specification".formatted(label, host));
+    /// Checks that the cluster's spec lists the host.
+    static void requireInSpec(Cluster cluster, String host) throws IOException {
+        if (cluster.spec().host(host).isEmpty()) {
+            throw new OperatorException(
+                    Failure.BAD_INPUT,
+                    ErrorCode.USAGE,
+                    "host \"%s\" is not in the spec of cluster \"%s\""
+                            .formatted(host, cluster.name()),
+                    "Nothing was changed.",
+                    "choose one of the hosts in " + cluster.state().specFile());
         }
     }
 
-    /// @throws OperatorException [Failure#REFUSED] when no new member can be placed on this host
+    /// Checks that a new member can be placed on the host.
+    ///
+    /// @throws OperatorException [Failure#REFUSED] if the host is not free
     public static void requireVacant(ClusterView view, String host, String cluster) {
         var at = view.host(host).orElseThrow();
         if (!at.vacant()) {
             throw occupied(host, occupant(at), cluster);
         }
-        for (var seen : view.members()) {
-            if (seen.member().peerUrls().contains(at.host().peerUrl())) {
+        for (var candidate : view.members()) {
+            if (candidate.member().peerUrls().contains(at.host().peerUrl())) {
                 throw occupied(
                         host,
-                        "it belongs to member %s, of which nothing is left there"
-                                .formatted(seen.member().label()),
+                        "member %s has no data there but is still registered with its peer URL"
+                                .formatted(candidate.member().label()),
                         cluster);
             }
         }
     }
 
-    private static OperatorException occupied(String host, String why, String cluster) {
+    private static OperatorException occupied(String host, String cause, String cluster) {
         return new OperatorException(
                 Failure.REFUSED,
                 ErrorCode.HOST_OCCUPIED,
-                "host %s is not free: %s".formatted(host, why),
+                "host %s is not free: %s".formatted(host, cause),
                 "Nothing was changed.",
-                "name another host, or none: quorate member list -c " + cluster);
+                "quorate member list -c %s  # then choose another host, or name none"
+                        .formatted(cluster));
     }
 
     private static String occupant(HostView at) {
         if (!at.reachable()) {
-            return "it is out of reach";
+            return "it is unreachable";
         }
         if (at.stranger().isPresent()) {
             return at.stranger().get().told();
         }
         return at.identity()
-                .map(who -> "it holds " + who.owner())
-                .orElse("it holds data or a process without a record of its owner");
+                .map(owner -> "it has the data of " + owner.owner())
+                .orElse("it has data or a running process but no identity record");
     }
 
     private static OperatorException unreachable(String cluster) {
         return new OperatorException(
                 Failure.CLUSTER_UNREACHABLE,
                 ErrorCode.NO_MEMBER_LIST,
-                "no member of cluster %s told who its members are".formatted(cluster),
+                "cannot get the member list of cluster \"%s\" from any member".formatted(cluster),
                 "Nothing was changed.",
                 "quorate cluster status -c " + cluster);
     }
@@ -185,7 +191,7 @@ public final class MemberHosts {
         return new OperatorException(
                 Failure.NOT_FOUND,
                 ErrorCode.NO_SUCH_MEMBER,
-                "cluster %s has no member '%s'".formatted(cluster, text),
+                "cluster \"%s\" has no member \"%s\"".formatted(cluster, text),
                 "Nothing was changed.",
                 "quorate member list -c " + cluster);
     }

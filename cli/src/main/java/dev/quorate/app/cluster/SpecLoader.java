@@ -1,8 +1,13 @@
 package dev.quorate.app.cluster;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.doctor.HostsCheck;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.release.install.KnownFlags;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
@@ -16,44 +21,88 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/// A specification that a person names, checked as far as it can be before anything is changed: its
-/// hosts against this machine, and its flags against the etcd that it names, as a member with an
-/// unknown flag ends at once.
-public record SpecLoader(AppContext app, ProgressListener terminal) {
+/// Reads a spec file and validates it as far as possible before anything is changed.
+///
+/// Hosts are checked against this machine. Flags are checked against the spec's etcd version,
+/// because etcd exits at once on an unknown flag.
+public record SpecLoader(AppContext app, ProgressListener progress) {
+
+    /// Reads the spec of a new cluster.
     public ClusterSpec read(Path file) throws IOException, InterruptedException {
         return read(file, new SpecReader(app.stateDirectory().store()), List.of());
     }
 
-    /// As [#read], for a cluster that lives.
-    ClusterSpec read(Path file, ClusterSpec now) throws IOException, InterruptedException {
-        return read(file, new SpecReader(app.stateDirectory().store()).changing(now), now.hosts());
+    /// Reads a changed spec and checks that it can be applied to the existing cluster.
+    ClusterSpec readChange(Path file, Cluster cluster) throws IOException, InterruptedException {
+        var current = cluster.spec();
+        var loaded =
+                read(
+                        file,
+                        new SpecReader(app.stateDirectory().store()).changing(current),
+                        current.hosts());
+        var desired = app.clusters().keepingItsPlace(loaded, current);
+        if (!desired.name().equals(current.name())) {
+            throw notApplicable(
+                    "%s describes cluster \"%s\", not \"%s\""
+                            .formatted(file, desired.name(), current.name()),
+                    "quorate cluster plan -c %s -f %s"
+                            .formatted(desired.name(), ShellText.quoted(file.toString())));
+        }
+        var version = cluster.startedEtcd().orElse(current.version());
+        if (!desired.version().equals(version)) {
+            throw notApplicable(
+                    "cannot change the etcd version by applying a spec: the cluster has %s, but %s sets %s"
+                            .formatted(version, file, desired.version()),
+                    "set `version: %s` in %s".formatted(version, file));
+        }
+        var changedHosts =
+                MemberHosts.occupied(cluster).stream()
+                        .filter(host -> desired.host(host.name()).filter(host::equals).isEmpty())
+                        .map(HostSpec::name)
+                        .toList();
+        if (!changedHosts.isEmpty()) {
+            throw notApplicable(
+                    "%s changes or omits hosts that have members: %s"
+                            .formatted(file, String.join(", ", changedHosts)),
+                    "copy these hosts unchanged from %s\nto move a member, add a host with a new name, apply the spec, and then run:\nquorate member replace MEMBER --with HOST -c %s"
+                            .formatted(cluster.state().specFile(), current.name()));
+        }
+        return desired;
     }
 
-    /// @param known hosts that the cluster has already
-    private ClusterSpec read(Path file, SpecReader reader, List<HostSpec> known)
+    private ClusterSpec read(Path file, SpecReader reader, List<HostSpec> existingHosts)
             throws IOException, InterruptedException {
-        var read = reader.read(file).orThrow();
-        var problems = new HostsCheck(file).problems(read.hosts(), known);
+        var spec = reader.read(file).orThrow();
+        var problems = new HostsCheck(file).problems(spec.hosts(), existingHosts);
         if (!problems.isEmpty()) {
             throw new SpecResult.Invalid(file.toString(), problems, false).toException();
         }
-        if (sendsInTheClear(read.backup())) {
-            terminal.note(
-                    "warning: backups go to their store unencrypted by http: name an https"
-                            + " endpoint, or backup.encryption.recipients");
+        if (uploadsUnencrypted(spec.backup())) {
+            progress.note(
+                    "warning: backups will be uploaded unencrypted over HTTP; use an https endpoint"
+                            + " or set backup.encryption.recipients");
         }
-        if (read.etcd().flags().isEmpty()) {
-            return read;
+        if (spec.etcd().flags().isEmpty()) {
+            return spec;
         }
-        var flags = new KnownFlags(app.machine()).of(app.binaries(read.version(), terminal));
-        return reader.knowing(new FlagNames(read.version(), flags)).read(file).orThrow();
+        var flags = new KnownFlags(app.machine()).of(app.binaries(spec.version(), progress));
+        return reader.knowing(new FlagNames(spec.version(), flags)).read(file).orThrow();
     }
 
-    private static boolean sendsInTheClear(BackupSettings backup) {
+    private static boolean uploadsUnencrypted(BackupSettings backup) {
         return backup.recipients().isEmpty()
                 && backup.store()
                         .filter(store ->
                                 store instanceof StoreAddress.S3 s3 && s3.options().inTheClear())
                         .isPresent();
+    }
+
+    private static OperatorException notApplicable(String problem, String remedy) {
+        return new OperatorException(
+                Failure.REFUSED,
+                ErrorCode.SPEC_NOT_APPLICABLE,
+                problem,
+                "Nothing was changed.",
+                remedy);
     }
 }

@@ -10,45 +10,46 @@ import dev.quorate.manager.state.ClusterRecord.State;
 import java.io.IOException;
 import java.util.Optional;
 
-/// What is to be said of a cluster whose creation, restore or destruction ended early. Whatever
-/// helps a cluster that has lost its data misleads there.
+/// Explains a cluster whose creation, restore or destruction did not finish. The usual advice for
+/// lost data would be misleading for such a cluster.
 public final class IncompleteLifecycle {
     private IncompleteLifecycle() {}
 
     public static Optional<Refuse> of(Cluster cluster) throws IOException {
-        var unfounded = unfounded(cluster);
-        return unfounded.isPresent() ? unfounded : undestroyed(cluster);
+        var bootstrap = unfounded(cluster);
+        return bootstrap.isPresent() ? bootstrap : undestroyed(cluster);
     }
 
-    /// Its members have no data yet that could have been lost, or none that was proven.
+    /// Detects an unfinished creation or restore. The members have no data yet, or only unverified
+    /// data.
     public static Optional<Refuse> unfounded(Cluster cluster) throws IOException {
         return cluster.record().state() == State.BOOTSTRAPPING
                 ? Optional.of(
                         new Refuse(
                                 ErrorCode.NOT_BOOTSTRAPPED,
-                                "%s is not founded yet: the command that began it has not come to its end"
+                                "the creation or restore of cluster \"%s\" has not finished"
                                         .formatted(cluster.name()),
-                                "go on with it: %s; or give it up: quorate cluster destroy %s"
-                                        .formatted(again(cluster), cluster.name())))
+                                "%s  # resume it\nquorate cluster destroy %s  # or abandon it"
+                                        .formatted(resumeCommand(cluster), cluster.name())))
                 : Optional.empty();
     }
 
-    /// The daemon heals it no longer.
+    /// Detects an unfinished destroy. The daemon no longer repairs such a cluster.
     public static Optional<Refuse> undestroyed(Cluster cluster) throws IOException {
         return cluster.record().state() == State.DESTROYING
                 ? Optional.of(
                         new Refuse(
                                 ErrorCode.NOT_DESTROYED,
-                                "%s is not destroyed yet: the command that began it has not come to its end"
+                                "the destruction of cluster \"%s\" has not finished"
                                         .formatted(cluster.name()),
-                                "finish it: quorate cluster destroy %1$s; or take it back: quorate cluster apply -c %1$s"
+                                "quorate cluster destroy %1$s  # finish it\nquorate cluster apply -c %1$s  # or keep the cluster"
                                         .formatted(cluster.name())))
                 : Optional.empty();
     }
 
-    /// A creation goes on with the specification that it began with, wherever that came from. What
-    /// a restore needs stands in its command alone.
-    private static String again(Cluster cluster) throws IOException {
+    /// Returns the command that resumes. A creation resumes from its stored spec, but a restore
+    /// needs its original command line.
+    private static String resumeCommand(Cluster cluster) throws IOException {
         if (cluster.record().origin().isEmpty()) {
             return "quorate cluster create %s -f %s"
                     .formatted(
@@ -60,6 +61,6 @@ public final class IncompleteLifecycle {
                         operation.planned() && operation.intent() instanceof Intent.Restore)
                 .findFirst()
                 .map(operation -> "quorate " + operation.command())
-                .orElse("type the same `quorate restore run` again");
+                .orElse("run the original `quorate restore run` command again");
     }
 }

@@ -1,14 +1,11 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.app.cluster.ClusterOperation;
-import dev.quorate.app.cluster.FlagDrift;
-import dev.quorate.app.cluster.SpecChange;
-import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.option.ChangeOptions;
+import dev.quorate.Text;
+import dev.quorate.app.cluster.ClusterService;
+import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterOption;
-import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.manager.plan.model.Intent;
 
 import org.jspecify.annotations.Nullable;
 
@@ -18,45 +15,55 @@ import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 
+/// Implements `quorate cluster apply`.
 @Command(
         name = "apply",
         description = {
-            "Make a cluster what its specification says: start, replace what is lost, scale.",
-            "After a power cut this brings everything back. Exit code 3 when members have to be"
-                    + " restarted to run with changed flags."
+            "Reconcile a cluster with its spec",
+            "Starts stopped members, replaces members that lost their data, and scales to the"
+                    + " spec's member count. Use it to bring a cluster up after a power failure.",
+            "Members are not restarted when etcd flags change. The command lists them and exits"
+                    + " with code 3."
         },
-        footer = "  quorate cluster apply -c dev")
-public final class ClusterApplyCommand extends BaseCommand {
+        footer = {
+            "  quorate cluster apply -c prod",
+            "  quorate cluster apply -c prod -f prod.yaml --dry-run"
+        })
+public final class ClusterApplyCommand extends ChangeCommand {
+
     @Option(
             names = {"-f", "--file"},
             paramLabel = "FILE",
-            description = "A changed specification (default: the one that is kept).")
+            description = "Changed spec to store and apply (default: the stored spec).")
     private @Nullable Path file;
 
     @Mixin private ClusterOption option;
-    @Mixin private ChangeOptions change;
-    @Mixin private OutputOptions output;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var terminal = terminal();
+        var service = new ClusterService(app());
         try (var cluster = app().open(option.required())) {
-            ClusterOperation.prepare(terminal, cluster, change);
-            var wanted =
-                    file == null ? cluster.spec() : SpecChange.read(app(), terminal, cluster, file);
-            var command = "cluster apply -c " + cluster.name();
-            var code =
-                    new ClusterOperation(
-                                    app(),
-                                    terminal,
-                                    cluster,
-                                    new Intent.Reconcile(),
-                                    wanted,
-                                    command)
-                            .run(change, output, () -> terminal.confirm(change, "Go on"));
-            var flags = FlagDrift.warn(terminal, cluster, wanted);
-            return code == ExitCode.DONE && !change.dryRun ? flags : code;
+            awaitReady(cluster);
+            var plan = service.planApply(cluster, file, terminal());
+            execute(plan, prompt("Apply"), subject(cluster) + " reconciled");
+            var drift = service.flagDrift(plan);
+            printDrift(terminal(), cluster.name(), drift);
+            return drift.isEmpty() || change.dryRun ? ExitCode.DONE : ExitCode.WARNINGS;
+        }
+    }
+
+    static void printDrift(
+            Terminal terminal, String cluster, List<ClusterService.FlagDrift> drift) {
+        for (var each : drift) {
+            var text =
+                    "warning: %s needs a restart to apply changed flags: %s"
+                            .formatted(each.member(), String.join("; ", each.differences()));
+            Text.wrapped(text, "         ").forEach(terminal::note);
+        }
+        if (!drift.isEmpty()) {
+            terminal.next("quorate member restart -c " + cluster);
         }
     }
 }

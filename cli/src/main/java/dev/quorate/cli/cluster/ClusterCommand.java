@@ -4,10 +4,11 @@ import dev.quorate.cli.command.CommandGroup;
 
 import picocli.CommandLine.Command;
 
+/// Groups the `quorate cluster` commands.
 @Command(
         name = "cluster",
-        description = "Create, look at, change and end clusters.",
-        footerHeading = "%nExample:%n",
-        footer = "  quorate cluster create dev --local 3",
+        description = "Create, inspect, change and destroy clusters",
+        footerHeading = "%nExamples:%n",
+        footer = {"  quorate cluster create dev --local 3", "  quorate cluster status prod"},
         mixinStandardHelpOptions = true)
 public final class ClusterCommand extends CommandGroup {}

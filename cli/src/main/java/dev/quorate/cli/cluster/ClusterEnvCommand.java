@@ -4,7 +4,6 @@ import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.manager.release.EtcdBinaries;
 
 import org.jspecify.annotations.Nullable;
 
@@ -13,14 +12,22 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
-import java.nio.file.Path;
 
+/// Implements `quorate cluster env`.
 @Command(
         name = "env",
-        description = "Print shell exports with which plain etcdctl talks to a cluster.",
-        footer = "  eval \"$(quorate cluster env -c dev)\"; etcdctl member list")
+        description = {
+            "Print shell exports that connect etcdctl to a cluster",
+            "Exports ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY, and puts the"
+                    + " etcdctl of the cluster's version first on the PATH."
+        },
+        footer = {
+            "  quorate cluster env prod",
+            "  eval \"$(quorate cluster env prod)\"; etcdctl member list"
+        })
 public final class ClusterEnvCommand extends BaseCommand {
-    @Parameters(paramLabel = "NAME", arity = "0..1", description = "The cluster, as with -c.")
+
+    @Parameters(paramLabel = "NAME", arity = "0..1", description = "Cluster name (same as -c).")
     private @Nullable String name;
 
     @Mixin private ClusterOption option;
@@ -28,23 +35,18 @@ public final class ClusterEnvCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
+        var service = new ClusterService(app());
         try (var cluster = app().open(option.or(name).name)) {
-            var binaries = app().binaries(cluster.spec().version(), terminal);
-            new ClusterService(app())
-                    .etcdctlVariables(cluster)
+            var directory = service.etcdctlDirectory(cluster, terminal);
+            service.etcdctlVariables(cluster)
                     .forEach((key, value) ->
                             terminal.data("export %s=%s".formatted(key, quoted(value))));
-            terminal.data("export PATH=%s:\"$PATH\"".formatted(quoted(directory(binaries))));
+            terminal.data("export PATH=%s:\"$PATH\"".formatted(quoted(directory.toString())));
         }
         return ExitCode.DONE;
     }
 
-    static String directory(EtcdBinaries binaries) {
-        var parent = binaries.etcdctl().getParent();
-        return (parent == null ? Path.of(".") : parent).toString();
-    }
-
-    /// For a POSIX shell: nothing inside single quotes has a meaning.
+    /// Quotes a value for a POSIX shell, which expands nothing inside single quotes.
     private static String quoted(String value) {
         return "'" + value.replace("'", "'\\''") + "'";
     }

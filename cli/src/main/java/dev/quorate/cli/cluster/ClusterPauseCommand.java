@@ -1,12 +1,8 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.app.cluster.PauseRequest;
-import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.option.ChangeOptions;
+import dev.quorate.app.cluster.PauseService;
+import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
-import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.manager.plan.model.RemediationState.Pause;
-import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 
 import org.jspecify.annotations.Nullable;
 
@@ -16,45 +12,37 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
-import java.util.Optional;
 
+/// Implements `quorate cluster pause`.
 @Command(
         name = "pause",
-        description =
-                "Tell the daemon to leave the members of a cluster alone until it is resumed.",
-        footer = "  quorate cluster pause dev --reason 'moving the racks'")
-public final class ClusterPauseCommand extends BaseCommand {
-    @Parameters(paramLabel = "NAME", arity = "0..1", description = "The cluster, as with -c.")
+        description = {
+            "Pause automatic repair of a cluster",
+            "Until `quorate cluster resume`, the daemon does not restart or replace members or"
+                    + " renew certificates. Backups and commands are not affected."
+        },
+        footer = {
+            "  quorate cluster pause prod --reason 'network maintenance'",
+            "  quorate cluster pause prod --reason 'investigating INC-4711' --yes"
+        })
+public final class ClusterPauseCommand extends ChangeCommand {
+
+    @Parameters(paramLabel = "NAME", arity = "0..1", description = "Cluster name (same as -c).")
     private @Nullable String name;
 
     @Option(
             names = "--reason",
             paramLabel = "TEXT",
             required = true,
-            description = "Why; shown by status and kept in the history.")
+            description = "Reason, shown in the status and recorded in the history.")
     private String reason = "";
 
     @Mixin private ClusterOption option;
-    @Mixin private ChangeOptions change;
-    @Mixin private OutputOptions output;
 
     @Override
     public Integer call() throws IOException {
-        var terminal = terminal();
         try (var cluster = app().open(option.or(name).required())) {
-            var instruction =
-                    new PauseRequest(
-                            app(),
-                            terminal,
-                            cluster,
-                            "pause",
-                            "pause what is done unasked",
-                            reason);
-            var pause = new Pause(reason, caller().user(), instruction.now());
-            return instruction.give(
-                    change,
-                    output,
-                    orders -> new Suspensions(Optional.of(pause), orders.maintenance()));
+            return execute(new PauseService(app()).planPause(cluster, reason, caller()));
         }
     }
 }

@@ -1,12 +1,12 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.app.cluster.ClusterOperation;
-import dev.quorate.app.cluster.FlagDrift;
-import dev.quorate.app.cluster.SpecChange;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.command.PlanView;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.cli.output.ExitCode;
 
 import org.jspecify.annotations.Nullable;
 
@@ -18,18 +18,23 @@ import picocli.CommandLine.Parameters;
 import java.io.IOException;
 import java.nio.file.Path;
 
+/// Implements `quorate cluster plan`.
 @Command(
         name = "plan",
-        description = "Show what `cluster apply` would do, step by step. Changes nothing.",
-        footer = "  quorate cluster plan -c dev -f changed.yaml")
+        description = {
+            "Show the steps that `cluster apply` would take",
+            "Changes nothing. Exits with code 0 whether or not there are steps to take."
+        },
+        footer = {"  quorate cluster plan prod", "  quorate cluster plan prod -f prod.yaml"})
 public final class ClusterPlanCommand extends BaseCommand {
-    @Parameters(paramLabel = "NAME", arity = "0..1", description = "The cluster, as with -c.")
+
+    @Parameters(paramLabel = "NAME", arity = "0..1", description = "Cluster name (same as -c).")
     private @Nullable String name;
 
     @Option(
             names = {"-f", "--file"},
             paramLabel = "FILE",
-            description = "A changed specification (default: the one that is kept).")
+            description = "Changed spec to plan for (default: the stored spec).")
     private @Nullable Path file;
 
     @Mixin private ClusterOption option;
@@ -38,20 +43,13 @@ public final class ClusterPlanCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
+        var service = new ClusterService(app());
         try (var cluster = app().open(option.or(name).name)) {
-            var wanted =
-                    file == null ? cluster.spec() : SpecChange.read(app(), terminal, cluster, file);
-            var code =
-                    new ClusterOperation(
-                                    app(),
-                                    terminal,
-                                    cluster,
-                                    new Intent.Reconcile(),
-                                    wanted,
-                                    "cluster apply -c " + cluster.name())
-                            .show(output);
-            FlagDrift.warn(terminal, cluster, wanted);
-            return code;
+            AppContext.requireNotDestroyed(cluster);
+            var plan = service.planApply(cluster, file, terminal);
+            PlanView.printDryRun(terminal, plan, output.format);
+            ClusterApplyCommand.printDrift(terminal, cluster.name(), service.flagDrift(plan));
         }
+        return ExitCode.DONE;
     }
 }

@@ -1,11 +1,8 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.app.cluster.PauseRequest;
-import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.option.ChangeOptions;
+import dev.quorate.app.cluster.PauseService;
+import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
-import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 
 import org.jspecify.annotations.Nullable;
 
@@ -15,38 +12,32 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
-import java.util.Optional;
 
+/// Implements `quorate cluster resume`.
 @Command(
         name = "resume",
-        description = "Tell the daemon to go on with a cluster that was paused.",
-        footer = "  quorate cluster resume dev")
-public final class ClusterResumeCommand extends BaseCommand {
-    @Parameters(paramLabel = "NAME", arity = "0..1", description = "The cluster, as with -c.")
+        description = "Resume automatic repair of a paused cluster",
+        footer = {
+            "  quorate cluster resume prod",
+            "  quorate cluster resume prod --reason 'maintenance finished' --yes"
+        })
+public final class ClusterResumeCommand extends ChangeCommand {
+
+    @Parameters(paramLabel = "NAME", arity = "0..1", description = "Cluster name (same as -c).")
     private @Nullable String name;
 
-    @Option(names = "--reason", paramLabel = "TEXT", description = "Why; kept in the history.")
+    @Option(
+            names = "--reason",
+            paramLabel = "TEXT",
+            description = "Reason, recorded in the history.")
     private String reason = "";
 
     @Mixin private ClusterOption option;
-    @Mixin private ChangeOptions change;
-    @Mixin private OutputOptions output;
 
     @Override
     public Integer call() throws IOException {
-        var terminal = terminal();
         try (var cluster = app().open(option.or(name).required())) {
-            return new PauseRequest(
-                            app(),
-                            terminal,
-                            cluster,
-                            "resume",
-                            "resume what is done unasked",
-                            reason)
-                    .give(
-                            change,
-                            output,
-                            orders -> new Suspensions(Optional.empty(), orders.maintenance()));
+            return execute(new PauseService(app()).planResume(cluster, reason));
         }
     }
 }

@@ -1,13 +1,9 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.app.AppContext;
-import dev.quorate.app.cluster.ClusterOperation;
-import dev.quorate.app.cluster.LocalHostAllocator;
-import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.option.ChangeOptions;
+import dev.quorate.Text;
+import dev.quorate.app.cluster.ClusterService;
+import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
-import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.manager.plan.model.Intent;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -15,38 +11,40 @@ import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 
+/// Implements `quorate cluster scale`.
 @Command(
         name = "scale",
-        description = "Bring a cluster to 1, 3, 5 or 7 voters, one learner at a time.",
-        footer = "  quorate cluster scale 5 -c dev")
-public final class ClusterScaleCommand extends BaseCommand {
-    @Parameters(paramLabel = "N", description = "The number of voters wanted: 1, 3, 5 or 7.")
+        description = {
+            "Scale a cluster to 1, 3, 5 or 7 members",
+            "Members are added or removed one at a time. A new member joins as a learner and is"
+                    + " promoted when it has caught up. A local cluster gets more hosts if it needs"
+                    + " them."
+        },
+        footer = {
+            "  quorate cluster scale 5 -c prod --dry-run",
+            "  quorate cluster scale 5 -c prod"
+        })
+public final class ClusterScaleCommand extends ChangeCommand {
+
+    @Parameters(paramLabel = "N", description = "Number of voting members: 1, 3, 5 or 7.")
     private int voters;
 
     @Mixin private ClusterOption option;
-    @Mixin private ChangeOptions change;
-    @Mixin private OutputOptions output;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var terminal = terminal();
         if (voters != 1 && voters != 3 && voters != 5 && voters != 7) {
             throw usageError(
-                    "N: %d voters are not 1, 3, 5 or 7 (an even number tolerates no more)"
+                    "N must be 1, 3, 5 or 7, not %d (an even number adds no fault tolerance)"
                             .formatted(voters));
         }
         try (var cluster = app().open(option.required())) {
-            ClusterOperation.prepare(terminal, cluster, change);
-            var view = cluster.observe(AppContext.PROBE_TIMEOUT);
-            var wanted =
-                    LocalHostAllocator.of(app(), cluster.spec(), view, voters).withMembers(voters);
-            var command = "cluster scale %d -c %s".formatted(voters, cluster.name());
-            return new ClusterOperation(
-                            app(), terminal, cluster, new Intent.Reconcile(), wanted, command)
-                    .run(
-                            change,
-                            output,
-                            () -> terminal.confirm(change, "Scale to %d voters".formatted(voters)));
+            awaitReady(cluster);
+            var plan = new ClusterService(app()).planScale(cluster, voters);
+            return execute(
+                    plan,
+                    prompt("Scale to " + Text.count(voters, "member")),
+                    subject(cluster) + " scaled");
         }
     }
 }

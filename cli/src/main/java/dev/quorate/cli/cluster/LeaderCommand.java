@@ -4,10 +4,11 @@ import dev.quorate.cli.command.CommandGroup;
 
 import picocli.CommandLine.Command;
 
+/// Groups the `quorate cluster leader` commands.
 @Command(
         name = "leader",
-        description = "The leadership of a cluster.",
+        description = "Manage the leader of a cluster",
         footerHeading = "%nExample:%n",
-        footer = "  quorate cluster leader move -c dev",
+        footer = "  quorate cluster leader move -c prod",
         mixinStandardHelpOptions = true)
 public final class LeaderCommand extends CommandGroup {}

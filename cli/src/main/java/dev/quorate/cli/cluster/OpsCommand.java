@@ -4,9 +4,10 @@ import dev.quorate.cli.command.CommandGroup;
 
 import picocli.CommandLine.Command;
 
+/// Groups the `quorate ops` commands.
 @Command(
         name = "ops",
-        description = "Operations: what is under way, what was interrupted, what was done.",
+        description = "List, inspect and resume operations",
         footerHeading = "%nExample:%n",
         footer = "  quorate ops list",
         mixinStandardHelpOptions = true)

@@ -1,115 +1,39 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
-import dev.quorate.app.cluster.ClusterOperation;
-import dev.quorate.app.cluster.JournaledOperation;
-import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.command.Terminal;
-import dev.quorate.cli.option.ChangeOptions;
-import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.output.ExitCode;
-import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.plan.model.Intent;
-import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.Journal.Operation;
+import dev.quorate.app.cluster.OperationService;
+import dev.quorate.cli.command.ChangeCommand;
 
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 
+/// Implements `quorate ops resume`.
 @Command(
         name = "resume",
         description = {
-            "Go on with an operation that was interrupted or ran out of its time.",
-            "It does what the same command typed again does. A restore and a destruction are typed"
-                    + " again themselves: they need more than the journal has."
+            "Resume an operation that was interrupted or timed out",
+            "This has the same effect as running the original command again. A restore or a destroy"
+                    + " can be resumed only with the original command."
         },
-        footer = "  quorate ops resume 20260102T030405.678Z-replace")
-public final class OpsResumeCommand extends BaseCommand {
-    @Parameters(paramLabel = "ID", description = "As `ops list` shows it.")
-    private String id = "";
+        footer = {
+            "  quorate ops resume 20260102T030405.678Z-replace",
+            "  quorate ops resume 20260102T030405.678Z-replace --timeout 30m --yes"
+        })
+public final class OpsResumeCommand extends ChangeCommand {
 
-    @Mixin private ChangeOptions change;
-    @Mixin private OutputOptions output;
+    @Parameters(paramLabel = "ID", description = "Operation ID from `quorate ops list`.")
+    private String id = "";
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var terminal = terminal();
-        var known = JournaledOperation.named(app().stateDirectory(), id, terminal);
-        requireResumable(known);
-        try (var cluster = app().clusters().open(known.cluster())) {
-            ClusterOperation.prepare(terminal, cluster, change);
-            // Whoever held the cluster may have gone on with it to its end.
-            var still = JournaledOperation.named(app().stateDirectory(), id, terminal);
-            requireResumable(still);
-            return goOn(terminal, cluster, still);
+        var service = new OperationService(app());
+        try (var cluster = app().open(service.findUnfinished(id, terminal()).cluster())) {
+            awaitReady(cluster);
+            return execute(
+                    service.planResume(cluster, id, terminal()),
+                    prompt("Resume"),
+                    subject(cluster));
         }
-    }
-
-    private void requireResumable(JournaledOperation known) {
-        var operation = known.operation();
-        if (operation.closed()) {
-            throw refused(
-                    "operation %s has ended: %s".formatted(id, operation.result()),
-                    "quorate ops show " + id);
-        }
-        if (!operation.planned()) {
-            throw refused(
-                    "operation %s has no plan to go on with".formatted(id),
-                    "run it again: " + known.next());
-        }
-    }
-
-    private int goOn(Terminal terminal, Cluster cluster, JournaledOperation known)
-            throws IOException, InterruptedException {
-        var operation = known.operation();
-        return switch (operation.intent()) {
-            case Intent.Restore _ ->
-                    throw refused(
-                            "operation %s needs the backup that it restores".formatted(id),
-                            "run that restore again: " + known.next());
-            case Intent.Destroy _ ->
-                    throw refused(
-                            "operation %s destroys, and asks for that by the cluster's name"
-                                    .formatted(id),
-                            known.next());
-            case Intent.Repair _ ->
-                    throw refused(
-                            "operation %s is the daemon's, which goes on with it by itself"
-                                    .formatted(id),
-                            "quorate daemon run; or by hand: " + known.next());
-            case Intent.Create create -> {
-                var code = run(terminal, cluster, operation, create);
-                if (code == ExitCode.DONE && !change.dryRun) {
-                    cluster.state().write(cluster.record().in(State.ACTIVE));
-                }
-                yield code;
-            }
-            case Intent.Reconcile _,
-                    Intent.Replace _,
-                    Intent.Remove _,
-                    Intent.Promote _,
-                    Intent.Start _,
-                    Intent.Stop _,
-                    Intent.Restart _,
-                    Intent.MoveLeader _ ->
-                    run(terminal, cluster, operation, operation.intent());
-        };
-    }
-
-    private int run(Terminal terminal, Cluster cluster, Operation operation, Intent intent)
-            throws IOException, InterruptedException {
-        return new ClusterOperation(
-                        app(), terminal, cluster, intent, cluster.spec(), operation.command())
-                .run(change, output, () -> terminal.confirm(change, "Go on"));
-    }
-
-    private static OperatorException refused(String problem, String remedy) {
-        return new OperatorException(
-                Failure.REFUSED, ErrorCode.NOT_RESUMABLE, problem, "Nothing was changed.", remedy);
     }
 }

@@ -1,6 +1,7 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.app.cluster.JournaledOperation;
+import dev.quorate.app.cluster.OperationService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
@@ -11,12 +12,17 @@ import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 
+/// Implements `quorate ops show`.
 @Command(
         name = "show",
-        description = "Tell the story of an operation: each step, its reason and what came of it.",
-        footer = "  quorate ops show 20260102T030405.678Z-replace")
+        description = "Show the steps of an operation with their reasons and results",
+        footer = {
+            "  quorate ops show 20260102T030405.678Z-replace",
+            "  quorate ops show 20260102T030405.678Z-replace -o json"
+        })
 public final class OpsShowCommand extends BaseCommand {
-    @Parameters(paramLabel = "ID", description = "As `ops list` shows it.")
+
+    @Parameters(paramLabel = "ID", description = "Operation ID from `quorate ops list`.")
     private String id = "";
 
     @Mixin private OutputOptions output;
@@ -24,19 +30,16 @@ public final class OpsShowCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         var terminal = terminal();
-        var known = JournaledOperation.named(app().stateDirectory(), id, terminal);
-        if (output.format.document()) {
-            terminal.data(
-                    ClusterHistoryCommand.document(known.operation())
-                            .with("cluster", known.cluster())
-                            .with("state", known.state().name()),
-                    output.format);
-        } else {
-            ClusterHistoryCommand.print(terminal, known.operation());
-            if (known.state() == JournaledOperation.State.INTERRUPTED) {
-                terminal.note("next:  " + known.next());
-            }
-        }
+        var operation = new OperationService(app()).find(id, terminal);
+        terminal.print(
+                operation.details(),
+                output.format,
+                details -> {
+                    ClusterHistoryCommand.printWithSteps(terminal, details.item());
+                    if (details.state() == JournaledOperation.State.INTERRUPTED) {
+                        terminal.next(operation.resumeCommand());
+                    }
+                });
         return ExitCode.DONE;
     }
 }

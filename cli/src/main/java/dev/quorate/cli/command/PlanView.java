@@ -1,113 +1,121 @@
 package dev.quorate.cli.command;
 
 import dev.quorate.Text;
-import dev.quorate.cli.output.Document;
-import dev.quorate.manager.observe.Quorum;
+import dev.quorate.app.cluster.ChangePlan;
+import dev.quorate.app.cluster.DryRunResult;
+import dev.quorate.cli.output.Format;
 import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Proceed;
 import dev.quorate.manager.plan.model.Decision.Refuse;
-import dev.quorate.manager.plan.model.Decision.Wait;
 
 import java.util.ArrayList;
 import java.util.List;
 
-/// What a person reads before saying yes to a change: each step with its reason, and the quorum
-/// after it.
+/// Prints a plan: each step with its reason, and the quorum wherever a step changes it.
 public final class PlanView {
-    private static final String FURTHER = "     ";
+
+    private static final String INDENT = "     ";
 
     private PlanView() {}
 
-    /// Shows what would be done.
+    /// Prints a plan that will not be applied.
+    public static void printDryRun(Terminal terminal, ChangePlan plan, Format format) {
+        var preview = plan.preview();
+        noteUnfinishedDestroy(terminal, plan);
+        terminal.print(
+                DryRunResult.of(plan.cluster().name(), preview),
+                format,
+                _ ->
+                        printDryRun(
+                                terminal,
+                                plan.command(),
+                                preview,
+                                "Would take %s. Nothing was changed."
+                                        .formatted(Text.count(preview.steps().size(), "step"))));
+    }
+
+    /// Prints the steps of a plan that will not be applied, followed by a summary.
     ///
-    /// @param whole what is said of a plan that has steps
-    public static void show(Terminal terminal, String command, PlanPreview preview, String whole) {
-        print(terminal, command, preview);
-        terminal.data(preview.steps().isEmpty() ? nothing(preview.end()) : whole);
+    /// @param summary used only if the plan has steps
+    public static void printDryRun(
+            Terminal terminal, String command, PlanPreview preview, String summary) {
+        printSteps(terminal, command, preview);
+        terminal.data(preview.steps().isEmpty() ? withoutSteps(preview.end()) : summary);
         if (preview.end() instanceof Refuse refuse) {
-            terminal.note("next:  " + refuse.remedy());
+            terminal.next(refuse.remedy());
         }
     }
 
-    public static void print(Terminal terminal, String command, PlanPreview preview) {
-        if (preview.steps().isEmpty()) {
-            return;
-        }
-        terminal.note("Plan: " + command);
-        lines(preview).forEach(terminal::note);
+    /// Prints a plan that is about to be confirmed.
+    static void print(Terminal terminal, ChangePlan plan) {
+        noteUnfinishedDestroy(terminal, plan);
+        printSteps(terminal, plan.command(), plan.preview());
     }
 
-    private static String nothing(Decision end) {
+    private static void noteUnfinishedDestroy(Terminal terminal, ChangePlan plan) {
+        plan.unfinishedDestroy()
+                .ifPresent(found -> {
+                    terminal.note("note:  " + found.hazard());
+                    terminal.next(found.remedy());
+                });
+    }
+
+    private static void printSteps(Terminal terminal, String command, PlanPreview preview) {
+        if (!preview.steps().isEmpty()) {
+            terminal.note("Plan: " + command);
+            lines(preview).forEach(terminal::note);
+        }
+    }
+
+    private static String withoutSteps(Decision end) {
         return switch (end) {
-            case Converged(var reason) -> "Nothing to do: " + reason;
-            case Refuse(var _, var hazard, var _, var _) -> "Nothing can be done: " + hazard;
-            case Wait wait -> "Nothing to do but wait: " + wait.reason();
+            case Converged converged -> "Nothing to do: " + converged.reason();
+            case Refuse refuse -> "Refused: " + refuse.hazard();
+            case Decision.Wait wait -> "Nothing to do yet: " + wait.reason();
             case Proceed proceed -> "Next: " + proceed.reason();
-        };
-    }
-
-    /// The same for programs.
-    public static Document document(String cluster, PlanPreview preview) {
-        return new Document()
-                .with("operation", null)
-                .with("cluster", cluster)
-                .with("steps", preview.steps().stream().map(PlanView::document).toList())
-                .with("end", end(preview.end()));
-    }
-
-    private static Object document(Proceed proceed) {
-        return new Document()
-                .with("step", PlanPreview.summary(proceed.step()))
-                .with("reason", proceed.reason())
-                .with("quorum", document(proceed.after()))
-                .fields();
-    }
-
-    private static Object document(Quorum quorum) {
-        return new Document()
-                .with("voters", quorum.voters())
-                .with("healthy", quorum.healthy())
-                .with("need", quorum.need())
-                .with("tolerate", quorum.tolerate())
-                .fields();
-    }
-
-    private static String end(Decision end) {
-        return switch (end) {
-            case Converged(var reason) -> reason;
-            case Refuse(var _, var hazard, var _, var _) -> "refused: " + hazard;
-            case Wait wait -> wait.reason();
-            case Proceed proceed -> proceed.reason();
         };
     }
 
     static List<String> lines(PlanPreview preview) {
         var lines = new ArrayList<String>();
-        var number = 0;
-        for (var proceed : preview.steps()) {
-            number++;
-            lines.addAll(step(number, proceed));
+        var steps = preview.steps();
+        for (int i = 0; i < steps.size(); i++) {
+            var quorum = steps.get(i).after();
+            var showQuorum =
+                    quorum.voters() > 0 && (i == 0 || !quorum.equals(steps.get(i - 1).after()));
+            lines.addAll(step(i + 1, steps.get(i), showQuorum));
         }
-        if (preview.end() instanceof Refuse(var _, var hazard, var _, var _)) {
-            lines.addAll(Text.wrapped("  then it stops: " + hazard, FURTHER));
+        if (preview.end() instanceof Refuse refuse) {
+            lines.addAll(Text.wrapped("  Then refused: " + refuse.hazard(), INDENT));
         }
         return lines;
     }
 
-    private static List<String> step(int number, Proceed proceed) {
+    private static List<String> step(int number, Proceed proceed, boolean showQuorum) {
         var text =
                 "  %d. %s: %s"
-                        .formatted(number, PlanPreview.summary(proceed.step()), proceed.reason());
-        var lines = new ArrayList<>(Text.wrapped(text, FURTHER));
+                        .formatted(
+                                number,
+                                capitalized(PlanPreview.summary(proceed.step())),
+                                proceed.reason());
+        var lines = new ArrayList<>(Text.wrapped(text, INDENT));
+        if (!showQuorum) {
+            return lines;
+        }
         var quorum = "[%s]".formatted(proceed.after());
-        var together = lines.getLast() + "   " + quorum;
-        if (together.length() <= Text.COLUMNS_MAX) {
-            lines.set(lines.size() - 1, together);
+        var joined = lines.getLast() + "   " + quorum;
+        if (joined.length() <= Text.COLUMNS_MAX) {
+            lines.set(lines.size() - 1, joined);
         } else {
-            lines.add(FURTHER + quorum);
+            lines.add(INDENT + quorum);
         }
         return lines;
+    }
+
+    /// Capitalizes a phrase that starts with a verb.
+    static String capitalized(String phrase) {
+        return Character.toUpperCase(phrase.charAt(0)) + phrase.substring(1);
     }
 }

@@ -8,38 +8,40 @@ import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
 
-/// Tells a person each step of an operation when it is over, and before that when it takes long.
-public final class StepProgress implements OperationListener {
-    private final Terminal terminal;
-    private String lastProblem = "";
-    private @Nullable SlowTaskNotice underWay;
+/// Prints one line for each finished step of an operation, and announces steps that are slow.
+final class StepProgress implements OperationListener {
 
-    public StepProgress(Terminal terminal) {
+    private final Terminal terminal;
+    private final boolean verbose;
+    private String lastFailure = "";
+    private @Nullable SlowTaskNotice notice;
+
+    /// Creates a listener that adds each step's reason and duration if `verbose` is set.
+    StepProgress(Terminal terminal, boolean verbose) {
         this.terminal = terminal;
+        this.verbose = verbose;
     }
 
     @Override
     public void began(Proceed step) {
-        underWay = SlowTaskNotice.of(terminal, step.step().summary());
+        notice = SlowTaskNotice.of(terminal, "In progress: " + step.step().summary());
     }
 
     @Override
     public void ended(Proceed step, String result, Duration took) {
-        if (underWay != null) {
-            underWay.close();
+        if (notice != null) {
+            notice.close();
         }
-        if (result.equals(lastProblem)) {
-            return;
+
+        if (result.equals("done")) {
+            lastFailure = "";
+            var details = verbose ? ": %s (%s)".formatted(step.reason(), Text.seconds(took)) : "";
+            terminal.note("  ✔ " + step.step().completed() + details);
+        } else if (!result.equals(lastFailure)) {
+            lastFailure = result;
+            terminal.note(
+                    "  ! Failed to %s: %s; retrying".formatted(step.step().summary(), result));
         }
-        lastProblem = result.equals("done") ? "" : result;
-        terminal.note(
-                "  %s %s: %s (%s)%s"
-                        .formatted(
-                                result.equals("done") ? "✔" : "!",
-                                step.step().summary(),
-                                step.reason(),
-                                Text.seconds(took),
-                                result.equals("done") ? "" : ": " + result + "; trying again"));
     }
 
     @Override

@@ -127,7 +127,8 @@ public final class Terminal implements ProgressListener {
 
     @Override
     public OperationListener steps() {
-        return new StepProgress(this);
+        var verbose = commandLine.getCommandSpec().findOption("--verbose");
+        return new StepProgress(this, verbose != null && verbose.<Boolean>getValue());
     }
 
     @Override

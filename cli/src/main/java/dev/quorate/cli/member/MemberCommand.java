@@ -4,10 +4,11 @@ import dev.quorate.cli.command.CommandGroup;
 
 import picocli.CommandLine.Command;
 
+/// Groups the `quorate member` commands.
 @Command(
         name = "member",
-        description = "Look at and change single members.",
-        footerHeading = "%nExample:%n",
-        footer = "  quorate member list -c dev",
+        description = "Inspect and change individual members",
+        footerHeading = "%nExamples:%n",
+        footer = {"  quorate member list -c prod", "  quorate member replace prod-2 -c prod"},
         mixinStandardHelpOptions = true)
 public final class MemberCommand extends CommandGroup {}

@@ -1,6 +1,6 @@
 package dev.quorate.cli.member;
 
-import dev.quorate.app.cluster.MemberHosts;
+import dev.quorate.app.cluster.MemberService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.output.ExitCode;
@@ -11,33 +11,36 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
-import java.time.Duration;
 
+/// Implements `quorate member logs`.
 @Command(
         name = "logs",
-        description = "Print the last lines of a member's log.",
-        footer = "  quorate member logs dev-1 -c dev -n 50")
+        description = {
+            "Print the last lines of a member's etcd log",
+            "The log is DATA_DIR.log, next to the member's data directory. Above 64 MiB it is"
+                    + " rotated to DATA_DIR.log.1."
+        },
+        footer = {
+            "  quorate member logs prod-1 -c prod",
+            "  quorate member logs prod-1 -c prod -n 200"
+        })
 public final class MemberLogsCommand extends BaseCommand {
-    @Parameters(paramLabel = "MEMBER", description = "Name, id or host of the member.")
+
+    @Parameters(paramLabel = "MEMBER", description = "Member name, ID or host.")
     private String member = "";
 
     @Option(
             names = {"-n", "--lines"},
             paramLabel = "N",
-            description = "How many lines (default: ${DEFAULT-VALUE}).")
+            description = "Number of lines (default: ${DEFAULT-VALUE}).")
     private int lines = 20;
 
     @Mixin private ClusterOption option;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var terminal = terminal();
         try (var cluster = app().open(option.name)) {
-            var host =
-                    MemberHosts.host(
-                                    cluster.observe(Duration.ofMillis(500)), member, cluster.name())
-                            .host();
-            cluster.hosts().log(host, Math.max(1, lines)).forEach(terminal::data);
+            new MemberService(app()).logs(cluster, member, lines).forEach(terminal()::data);
         }
         return ExitCode.DONE;
     }

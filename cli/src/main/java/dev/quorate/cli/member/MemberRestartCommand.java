@@ -1,50 +1,27 @@
 package dev.quorate.cli.member;
 
-import dev.quorate.app.cluster.ClusterOperation;
-import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.option.ChangeOptions;
-import dev.quorate.cli.option.ClusterOption;
-import dev.quorate.cli.option.MembersArgument;
-import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.app.cluster.MemberService;
 import dev.quorate.cli.option.OverrideOptions;
-import dev.quorate.manager.plan.model.Intent;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 import java.io.IOException;
 
+/// Implements `quorate member restart`.
 @Command(
         name = "restart",
-        description = "Restart members one at a time, each serving again before the next.",
-        footer = "  quorate member restart dev-1 -c dev")
-public final class MemberRestartCommand extends BaseCommand {
-    @Mixin private MembersArgument members;
+        description = {
+            "Restart members one at a time",
+            "Each member must be healthy again before the next one is restarted."
+        },
+        footer = {"  quorate member restart prod-1 -c prod", "  quorate member restart -c prod"})
+public final class MemberRestartCommand extends MemberProcessCommand {
 
     @Mixin private OverrideOptions override;
 
-    @Mixin private ClusterOption option;
-    @Mixin private ChangeOptions change;
-    @Mixin private OutputOptions output;
-
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var terminal = terminal();
-        try (var cluster = app().open(option.required())) {
-            ClusterOperation.prepare(terminal, cluster, change);
-            var hosts = members.hosts(cluster);
-            var command =
-                    "member restart %s-c %s%s"
-                            .formatted(members.text(), cluster.name(), override.text());
-            return new ClusterOperation(
-                            app(),
-                            terminal,
-                            cluster,
-                            new Intent.Restart(
-                                    hosts, override.accepts("quorum-margin", spec.commandLine())),
-                            cluster.spec(),
-                            command)
-                    .run(change, output, () -> terminal.confirm(change, "Restart"));
-        }
+        return run(MemberService.ProcessAction.RESTART, override, "Restart");
     }
 }

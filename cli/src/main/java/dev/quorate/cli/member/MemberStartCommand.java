@@ -1,44 +1,24 @@
 package dev.quorate.cli.member;
 
-import dev.quorate.app.cluster.ClusterOperation;
-import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.option.ChangeOptions;
-import dev.quorate.cli.option.ClusterOption;
-import dev.quorate.cli.option.MembersArgument;
-import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.app.cluster.MemberService;
 
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 import java.io.IOException;
+import java.util.Optional;
 
+/// Implements `quorate member start`.
 @Command(
         name = "start",
-        description = "Start members on their own data. Always safe, with a quorum or without.",
-        footer = "  quorate member start dev-1 -c dev")
-public final class MemberStartCommand extends BaseCommand {
-    @Mixin private MembersArgument members;
-
-    @Mixin private ClusterOption option;
-    @Mixin private ChangeOptions change;
-    @Mixin private OutputOptions output;
+        description = {
+            "Start members from their existing data",
+            "Works without quorum and does not ask for confirmation."
+        },
+        footer = {"  quorate member start prod-1 -c prod", "  quorate member start -c prod"})
+public final class MemberStartCommand extends MemberProcessCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var terminal = terminal();
-        try (var cluster = app().open(option.required())) {
-            ClusterOperation.prepare(terminal, cluster, change);
-            var hosts = members.hosts(cluster);
-            var command = "member start %s-c %s".formatted(members.text(), cluster.name());
-            return new ClusterOperation(
-                            app(),
-                            terminal,
-                            cluster,
-                            new Intent.Start(hosts),
-                            cluster.spec(),
-                            command)
-                    .run(change, output, () -> {});
-        }
+        return run(MemberService.ProcessAction.START, Optional.empty(), Confirmation.NONE);
     }
 }

@@ -4,10 +4,11 @@ import dev.quorate.cli.command.CommandGroup;
 
 import picocli.CommandLine.Command;
 
+/// Groups the `quorate member quarantine` commands.
 @Command(
         name = "quarantine",
-        description = "Data of members that was set aside instead of being deleted.",
+        description = "List and delete the data of removed members",
         footerHeading = "%nExample:%n",
-        footer = "  quorate member quarantine list -c dev",
+        footer = "  quorate member quarantine list -c prod",
         mixinStandardHelpOptions = true)
 public final class QuarantineCommand extends CommandGroup {}

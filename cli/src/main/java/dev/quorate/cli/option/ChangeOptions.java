@@ -1,40 +1,47 @@
 package dev.quorate.cli.option;
 
+import dev.quorate.app.cluster.Timeouts;
+
 import picocli.CommandLine.Option;
 
 import java.time.Duration;
 
-/// What every command that changes something understands.
+/// The options of every command that makes a change.
 public final class ChangeOptions {
-    @Option(names = "--dry-run", description = "Show what would be done, and do nothing.")
+    @Option(names = "--dry-run", description = "Show the plan without changing anything.")
     public boolean dryRun;
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Go on without asking.")
+            description = "Do not ask for confirmation.")
     public boolean yes;
 
-    @Option(names = "--no-input", description = "Never ask: end with exit code 7 instead.")
+    @Option(
+            names = "--no-input",
+            description = "Never prompt; exit with code 7 if confirmation is required.")
     public boolean noInput;
 
     @Option(
             names = "--timeout",
             paramLabel = "DURATION",
             description =
-                    "Stop at a safe step after so long, such as 90s or 10m (default:"
-                            + " ${DEFAULT-VALUE}).",
+                    "Stop at the next safe step after this long, such as 90s or 10m (default:"
+                            + " 10m).",
             converter = DurationOption.class)
     public Duration timeout = Duration.ofMinutes(10);
 
     @Option(
             names = "--wait",
             description =
-                    "While another person's operation holds the cluster, wait for it, at most as"
-                            + " long as --timeout says.")
+                    "If another operation has locked the cluster, wait for it up to --timeout.")
     boolean wait;
 
-    /// How long to wait for another person's operation.
+    /// Returns how long to wait for another user's operation.
     public Duration lockTimeout() {
         return wait ? timeout : Duration.ZERO;
+    }
+
+    public Timeouts timeouts() {
+        return new Timeouts(timeout, lockTimeout());
     }
 }

@@ -7,12 +7,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/// Which cluster a command is about.
+/// The option that selects a cluster.
 public final class ClusterOption {
     @Option(
             names = {"-c", "--cluster"},
             paramLabel = "NAME",
-            description = "The cluster. Reading may leave it out when this home knows only one.")
+            description =
+                    "Cluster name. Optional for read-only commands if there is only one cluster.")
     public @Nullable String name;
 
     @Spec(Spec.Target.MIXEE)

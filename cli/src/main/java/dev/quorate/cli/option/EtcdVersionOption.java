@@ -5,11 +5,13 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
-/// What `--etcd-version` of a new cluster may say.
+/// Parses the `--etcd-version` of a new cluster.
 public final class EtcdVersionOption {
     private EtcdVersionOption() {}
 
-    /// @throws ParameterException when it is no version, or one that no cluster may be taken to
+    /// Parses a version.
+    ///
+    /// @throws ParameterException if the version is malformed or not allowed for clusters
     public static EtcdVersion parse(String text, CommandLine commandLine) {
         try {
             var version = EtcdVersion.parse(text);

@@ -6,36 +6,37 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/// Overriding an interlock by its own name; there is no general force.
+import java.util.Optional;
+
+/// The options that override one named safety check. There is no general `--force`.
 public final class OverrideOptions {
+
     @Option(
             names = "--override",
-            paramLabel = "INTERLOCK",
-            description = "Override the interlock of this name: quorum-margin.")
-    private @Nullable String interlock;
+            paramLabel = "CHECK",
+            description =
+                    "Override a safety check. quorum-margin allows the cluster to lose quorum.")
+    private @Nullable String check;
 
-    @Option(names = "--reason", paramLabel = "TEXT", description = "Why; kept in the journal.")
+    @Option(
+            names = "--reason",
+            paramLabel = "TEXT",
+            description = "Reason for --override, recorded in the history.")
     private @Nullable String reason;
 
-    /// As it was typed; empty when nothing is overridden.
-    public String text() {
-        return interlock == null ? "" : " --override %s --reason '%s'".formatted(interlock, reason);
-    }
-
-    public boolean accepts(String name, CommandLine commandLine) {
-        if (interlock == null) {
-            return false;
+    /// Returns the reason for overriding the named check, or empty if it is not overridden.
+    public Optional<String> reasonFor(String name, CommandLine commandLine) {
+        if (check == null) {
+            return Optional.empty();
         }
-        if (!interlock.equals(name)) {
+        if (!check.equals(name)) {
             throw new ParameterException(
                     commandLine,
-                    "--override: there is no interlock '%s' here, only %s"
-                            .formatted(interlock, name));
+                    "--override: unknown safety check \"%s\" (expected %s)".formatted(check, name));
         }
         if (reason == null || reason.isBlank()) {
-            throw new ParameterException(
-                    commandLine, "--override needs a --reason: it is kept in the journal");
+            throw new ParameterException(commandLine, "--override requires --reason");
         }
-        return true;
+        return Optional.of(reason);
     }
 }

@@ -1,4 +1,4 @@
-package dev.quorate.cli.member;
+package dev.quorate.app.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,7 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 
-class QuarantinePurgeCommandTest {
+class QuarantineServiceTest {
     @TempDir Path directory;
 
     private Shell shell;
@@ -64,9 +64,9 @@ class QuarantinePurgeCommandTest {
     void aFullDiskIsNamedWithWhatElseFreesSpace() {
         var full = new IOException("No space left on device");
 
-        assertThat(QuarantinePurgeCommand.full(full, shell.home()))
+        assertThat(QuarantineService.diskFull(full, shell.home()))
                 .hasValueSatisfying(
                         refusal -> assertThat(refusal.remedy()).contains("journalctl --vacuum"));
-        assertThat(QuarantinePurgeCommand.full(new IOException("broken"), shell.home())).isEmpty();
+        assertThat(QuarantineService.diskFull(new IOException("broken"), shell.home())).isEmpty();
     }
 }

@@ -1,4 +1,4 @@
-package dev.quorate.cli.member;
+package dev.quorate.app.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,7 +9,6 @@ import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.Data;
 import dev.quorate.manager.observe.ProbeResult.NoResponse;
 import dev.quorate.manager.plan.model.RemediationState.Maintenance;
-import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.HostSpec;
 
 import org.junit.jupiter.api.Test;
@@ -20,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-class MemberMaintenanceCommandTest {
+class PauseServiceTest {
     private static final Instant NOW = Instant.parse("2026-01-01T12:00:00Z");
 
     @Test
@@ -41,8 +40,7 @@ class MemberMaintenanceCommandTest {
 
     private static Map<String, Maintenance> placed(
             ClusterView view, Map<String, Maintenance> orders) {
-        return MemberMaintenanceCommand.placed(new Suspensions(Optional.empty(), orders), view)
-                .maintenance();
+        return PauseService.byCurrentHost(orders, view);
     }
 
     private static HostView carrying(String host, String member) {

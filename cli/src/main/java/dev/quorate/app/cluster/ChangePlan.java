@@ -1,0 +1,51 @@
+package dev.quorate.app.cluster;
+
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.plan.PlanPreview;
+import dev.quorate.manager.plan.model.Decision.Converged;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.spec.ClusterSpec;
+
+import java.util.Optional;
+
+/// A proposed change to a cluster, which [ChangeService#apply] carries out.
+///
+/// @param cluster stays open until the caller closes it
+/// @param current the stored spec when the plan was made
+/// @param desired the spec to converge on, which is stored before the first step
+/// @param command the command line after `quorate`, for the journal and the lock
+/// @param unfinishedDestroy present if an earlier `cluster destroy` did not finish
+public record ChangePlan(
+        Cluster cluster,
+        Intent intent,
+        ClusterSpec current,
+        ClusterSpec desired,
+        String command,
+        PlanPreview preview,
+        Optional<Refuse> unfinishedDestroy) {
+
+    /// Checks that the change can be started.
+    ///
+    /// @throws OperatorException [Failure#REFUSED] if the planner refuses it
+    public void requireAllowed() {
+        if (preview.steps().isEmpty() && preview.end() instanceof Refuse refuse) {
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    refuse.code(),
+                    refuse.hazard(),
+                    "Nothing was changed.",
+                    refuse.remedy());
+        }
+    }
+
+    /// Returns whether applying the plan would change nothing, so that there is nothing to confirm.
+    public boolean isNoOp() {
+        return preview.steps().isEmpty()
+                && preview.end() instanceof Converged
+                && current.equals(desired)
+                && !(intent instanceof Intent.Destroy);
+    }
+}

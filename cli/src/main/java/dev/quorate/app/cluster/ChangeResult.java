@@ -1,0 +1,39 @@
+package dev.quorate.app.cluster;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+
+import dev.quorate.manager.control.OperationReport;
+
+import org.jspecify.annotations.Nullable;
+
+import java.time.Duration;
+import java.util.List;
+
+/// The outcome of a change.
+///
+/// @param operation the ID in the journal; null if the change is not journaled
+/// @param result null in a dry run
+public record ChangeResult(
+        @Nullable String operation,
+        String cluster,
+        List<Step> steps,
+        @Nullable String result,
+        @JsonProperty("seconds") Duration took) {
+
+    /// One step of the change. Its result and duration are null in a dry run.
+    public record Step(
+            String step,
+            String reason,
+            @Nullable String result,
+            @JsonProperty("seconds") @Nullable Duration took) {}
+
+    static ChangeResult of(OperationReport report) {
+        var steps =
+                report.steps().stream()
+                        .map(step ->
+                                new Step(step.step(), step.reason(), step.result(), step.took()))
+                        .toList();
+        return new ChangeResult(
+                report.operation(), report.cluster(), steps, report.result(), report.took());
+    }
+}

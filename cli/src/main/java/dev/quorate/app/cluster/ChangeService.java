@@ -1,0 +1,231 @@
+package dev.quorate.app.cluster;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.Caller;
+import dev.quorate.app.OperationLock;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.status.IncompleteLifecycle;
+import dev.quorate.app.status.RecoveryStatus;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.OperationReport;
+import dev.quorate.manager.plan.PlanPreview;
+import dev.quorate.manager.plan.VersionChangeGuard;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.restore.Restorer;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/// Plans and applies journaled changes to a cluster, and moves the cluster between its lifecycle
+/// states. The other services translate requests into an [Intent] and a spec for this one.
+public record ChangeService(AppContext app) {
+
+    /// Waits until the cluster can be changed. Call this before planning, because another user's
+    /// operation may change the spec and the members.
+    ///
+    /// @throws OperatorException [Failure#NOT_FOUND] if the cluster was destroyed, [Failure#BUSY]
+    ///   if it is still locked after `lockTimeout`
+    public void awaitReady(Cluster cluster, Duration lockTimeout, ProgressListener progress)
+            throws IOException, InterruptedException {
+        AppContext.requireNotDestroyed(cluster);
+        OperationLock.awaitFree(cluster, lockTimeout, progress);
+    }
+
+    /// Plans a change that keeps the stored spec.
+    ChangePlan plan(Cluster cluster, Intent intent, String command)
+            throws IOException, InterruptedException {
+        return plan(cluster, intent, cluster.spec(), command);
+    }
+
+    ChangePlan plan(Cluster cluster, Intent intent, ClusterSpec desired, String command)
+            throws IOException, InterruptedException {
+        var current = cluster.spec();
+        var preview = preview(cluster, intent, desired);
+        // Reconciling and starting members take every step that they can. Any other change is
+        // either done completely or not started.
+        if (preview.end() instanceof Refuse
+                && !(intent instanceof Intent.Reconcile || intent instanceof Intent.Start)) {
+            preview = new PlanPreview(List.of(), preview.end());
+        }
+        var unfinishedDestroy =
+                intent instanceof Intent.Destroy
+                        ? Optional.<Refuse>empty()
+                        : IncompleteLifecycle.undestroyed(cluster);
+        return new ChangePlan(
+                cluster, intent, current, desired, command, preview, unfinishedDestroy);
+    }
+
+    private PlanPreview preview(Cluster cluster, Intent intent, ClusterSpec desired)
+            throws IOException, InterruptedException {
+        var notBootstrapped = IncompleteLifecycle.unfounded(cluster);
+        if (notBootstrapped.isPresent() && intent instanceof Intent.Reconcile) {
+            return new PlanPreview(List.of(), notBootstrapped.get());
+        }
+        var versionChange = versionChange(cluster, intent, desired);
+        if (versionChange.isPresent()) {
+            return new PlanPreview(List.of(), versionChange.get());
+        }
+        var preview = cluster.preview(intent, desired);
+        // A member with intact data may be started in any lifecycle state.
+        if (notBootstrapped.isPresent()
+                && intent instanceof Intent.Start
+                && preview.steps().isEmpty()
+                && preview.end() instanceof Refuse) {
+            return new PlanPreview(List.of(), notBootstrapped.get());
+        }
+        // A restore may be the only way out, so say what it would recover.
+        if (preview.end() instanceof Refuse(var code, var hazard, var remedy, var waited)
+                && code == ErrorCode.QUORUM_LOST) {
+            var restorable = RecoveryStatus.of(cluster, app.clock().instant()).restorable();
+            return new PlanPreview(
+                    preview.steps(), new Refuse(code, hazard + "; " + restorable, remedy, waited));
+        }
+        return preview;
+    }
+
+    /// Refuses to start members with a different etcd version than they last ran. Every change
+    /// except stop and destroy may start members.
+    private static Optional<Refuse> versionChange(
+            Cluster cluster, Intent intent, ClusterSpec desired) throws IOException {
+        return intent instanceof Intent.Stop || intent instanceof Intent.Destroy
+                ? Optional.empty()
+                : cluster.startedEtcd()
+                        .filter(started -> !started.equals(desired.version()))
+                        .map(started -> VersionChangeGuard.refusal(desired, started));
+    }
+
+    /// Carries out a change. The previewed steps are not replayed: the planner decides each step
+    /// again from what it observes.
+    public ChangeResult apply(
+            ChangePlan plan, Timeouts timeouts, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        plan.requireAllowed();
+        var request =
+                new Cluster.Request(
+                        plan.intent(), plan.command(), caller.user(), timeouts.operation());
+        return run(
+                plan.cluster(), request, plan.current(), plan.desired(), timeouts.lock(), progress);
+    }
+
+    /// Runs an operation under the cluster's lock.
+    ///
+    /// @param current the spec that the request is based on
+    ChangeResult run(
+            Cluster cluster,
+            Cluster.Request request,
+            ClusterSpec current,
+            ClusterSpec desired,
+            Duration lockTimeout,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        var intent = request.intent();
+        OperationReport report;
+        try (var lock =
+                        cluster.lock(
+                                Role.OPERATION, request.what(), request.person(), lockTimeout);
+                var _ = progress.resumable()) {
+            requireSpecUnchanged(cluster, current);
+            if (intent instanceof Intent.Remove(var member) && !desired.equals(current)) {
+                requireNotReplaced(cluster, member, desired);
+            }
+            cluster.context().requireFree(intent);
+            var binaries = app.binaries(desired.version(), progress);
+            if (!cluster.spec().equals(desired)) {
+                app.clusters().change(cluster, desired);
+            }
+            recordStart(cluster, intent, binaries);
+            try {
+                report = cluster.run(request, lock, binaries, Optional.empty(), progress.steps());
+            } catch (OperatorException failure) {
+                throw desired.equals(current) ? failure : withSpecUpdated(failure, cluster, intent);
+            }
+        }
+        recordEnd(cluster, intent);
+        return ChangeResult.of(report);
+    }
+
+    /// Marks a cluster as being destroyed, so that the daemon no longer repairs it even if this
+    /// command is interrupted. Any other change cancels an unfinished destroy.
+    private static void recordStart(Cluster cluster, Intent intent, EtcdBinaries binaries)
+            throws IOException, InterruptedException {
+        var destroying = intent instanceof Intent.Destroy;
+        if (cluster.record().state() == (destroying ? State.ACTIVE : State.DESTROYING)) {
+            cluster.state()
+                    .write(cluster.record().in(destroying ? State.DESTROYING : State.ACTIVE));
+        }
+        if (destroying && cluster.record().state() == State.BOOTSTRAPPING) {
+            Restorer.giveUp(cluster, binaries);
+        }
+    }
+
+    private static void recordEnd(Cluster cluster, Intent intent) throws IOException {
+        if (intent instanceof Intent.Create) {
+            cluster.state().write(cluster.record().in(State.ACTIVE));
+        } else if (intent instanceof Intent.Destroy) {
+            var record = cluster.record();
+            cluster.state().write(record.in(State.DESTROYED));
+            if (record.state() == State.BOOTSTRAPPING) {
+                cluster.state().giveUp();
+            }
+        }
+    }
+
+    /// Adds to a failure that the spec was already stored, because the daemon will act on it.
+    private static OperatorException withSpecUpdated(
+            OperatorException failure, Cluster cluster, Intent intent) {
+        var before =
+                failure.unchanged().equals("Nothing was changed.")
+                        ? "No member was changed."
+                        : failure.unchanged();
+        var remaining =
+                intent instanceof Intent.Reconcile
+                        ? " To see the remaining steps: quorate cluster plan " + cluster.name()
+                        : "";
+        return failure.withUnchanged(before + " The spec was already updated." + remaining);
+    }
+
+    /// Fails if the daemon replaced the member during the confirmation prompt. The smaller spec
+    /// would then remove a member that the user did not name.
+    private static void requireNotReplaced(Cluster cluster, MemberId member, ClusterSpec desired)
+            throws IOException, InterruptedException {
+        var others =
+                cluster.observe(AppContext.PROBE_TIMEOUT).voters().stream()
+                        .filter(voter -> !voter.member().id().equals(member))
+                        .count();
+        if (others > desired.members()) {
+            throw new OperatorException(
+                    Failure.BUSY,
+                    ErrorCode.CONFLICT,
+                    "member %s of cluster \"%s\" was replaced after this plan was made"
+                            .formatted(member, cluster.name()),
+                    "Nothing was changed by this command.",
+                    "quorate member list -c " + cluster.name());
+        }
+    }
+
+    /// Fails if the spec changed during the confirmation prompt, so that the other change is not
+    /// overwritten.
+    private static void requireSpecUnchanged(Cluster cluster, ClusterSpec expected)
+            throws IOException {
+        if (!cluster.spec().equals(expected)) {
+            throw new OperatorException(
+                    Failure.BUSY,
+                    ErrorCode.CONFLICT,
+                    "the spec of cluster \"%s\" changed after this plan was made"
+                            .formatted(cluster.name()),
+                    "Nothing was changed by this command.",
+                    "run the same command again to get a new plan");
+        }
+    }
+}

@@ -1,0 +1,221 @@
+package dev.quorate.app.cluster;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.Caller;
+import dev.quorate.app.OperationLock;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.plan.PlanPreview;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.ClusterRecord.State;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/// Creates a cluster, or resumes a creation that was interrupted.
+public record ClusterCreator(AppContext app) {
+
+    /// Describes the cluster to create, either by a spec file or by a number of local members.
+    ///
+    /// @param localMembers ignored if there is a file
+    /// @param version for local members; empty for the default
+    public record Request(
+            String name, Optional<Path> file, int localMembers, Optional<EtcdVersion> version) {
+        /// Returns the command line after `quorate`, for the journal and the lock.
+        public String command() {
+            return "cluster create " + name;
+        }
+    }
+
+    /// A checked request.
+    ///
+    /// @param fromFile the contents of the request's file, which is read only once
+    /// @param spec local ports are chosen again when the plan is applied
+    /// @param resumes whether an interrupted creation has already taken steps
+    public record Plan(
+            Request request, Optional<ClusterSpec> fromFile, ClusterSpec spec, boolean resumes) {}
+
+    /// The steps of a creation, with the etcd version and the hosts of the members.
+    public record DryRun(
+            @JsonUnwrapped DryRunResult plan,
+            String version,
+            List<String> members,
+            @JsonIgnore PlanPreview preview) {}
+
+    /// Checks a request, after waiting for any other command that is creating the same cluster.
+    public Plan plan(Request request, Duration lockTimeout, ProgressListener progress)
+            throws IOException, InterruptedException {
+        OperationLock.awaitFree(app, request.name(), lockTimeout, progress);
+        var clusters = app.clusters();
+        var interrupted = interrupted(clusters, request.name());
+        var fromFile =
+                request.file().isPresent()
+                        ? Optional.of(read(request.name(), request.file().get(), progress))
+                        : Optional.<ClusterSpec>empty();
+        return new Plan(
+                request,
+                fromFile,
+                spec(clusters, request, fromFile, interrupted),
+                interrupted.isPresent());
+    }
+
+    /// Returns the steps that [#apply] would take.
+    public DryRun dryRun(Plan plan) throws IOException, InterruptedException {
+        var clusters = app.clusters();
+        var spec = plan.spec();
+        clusters.requireNoneAlive(spec.name());
+        PlanPreview preview;
+        if (plan.resumes()) {
+            try (var cluster = clusters.open(spec.name())) {
+                preview = cluster.preview(intent(cluster), spec);
+            }
+        } else {
+            preview =
+                    PlanPreview.ofNew(
+                            spec, ClusterRegistry.placements(spec), app.clock().instant());
+        }
+        var hosts = spec.hosts().stream().limit(spec.members()).map(HostSpec::name).toList();
+        return new DryRun(
+                DryRunResult.of(spec.name(), preview), spec.version().toString(), hosts, preview);
+    }
+
+    /// Installs etcd if needed, issues the certificates and starts the members.
+    public ChangeResult apply(
+            Plan plan, Timeouts timeouts, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        app.binaries(plan.spec().version(), progress);
+        try (var cluster = register(plan)) {
+            var request =
+                    new Cluster.Request(
+                            intent(cluster),
+                            plan.request().command(),
+                            caller.user(),
+                            timeouts.operation());
+            var spec = cluster.spec();
+            var result =
+                    new ChangeService(app)
+                            .run(cluster, request, spec, spec, timeouts.lock(), progress);
+            new ClusterService(app).noteBackupLocation(cluster, progress);
+            return result;
+        }
+    }
+
+    /// Chooses and stores the ports under one lock, so that concurrent commands get different ones.
+    private Cluster register(Plan plan) throws IOException, InterruptedException {
+        var clusters = app.clusters();
+        try (var _ = app.stateDirectory().choosingPorts()) {
+            var interrupted = interrupted(clusters, plan.request().name());
+            return clusters.prepare(
+                    spec(clusters, plan.request(), plan.fromFile(), interrupted),
+                    "",
+                    Optional.empty());
+        }
+    }
+
+    private static Intent intent(Cluster cluster) throws IOException {
+        return new Intent.Create(
+                cluster.record().incarnation(), ClusterRegistry.placements(cluster.spec()));
+    }
+
+    /// Returns the spec of an interrupted creation. A creation that was refused before its first
+    /// step does not count.
+    private Optional<ClusterSpec> interrupted(ClusterRegistry clusters, String name)
+            throws IOException {
+        var existing = app.stateDirectory().cluster(name);
+        if (existing.isEmpty() || existing.get().record().state() != State.BOOTSTRAPPING) {
+            return Optional.empty();
+        }
+        var origin = existing.get().record().origin();
+        if (!origin.isEmpty()) {
+            throw inProgress(
+                    ErrorCode.RESTORE_IN_PROGRESS,
+                    name,
+                    "a restore from %s was interrupted".formatted(origin),
+                    "restore run");
+        }
+        try (var cluster = clusters.open(name)) {
+            return cluster.begun() ? Optional.of(cluster.spec()) : Optional.empty();
+        }
+    }
+
+    private ClusterSpec spec(
+            ClusterRegistry clusters,
+            Request request,
+            Optional<ClusterSpec> fromFile,
+            Optional<ClusterSpec> interrupted)
+            throws IOException {
+        if (interrupted.isPresent()) {
+            var started = interrupted.get();
+            // Ports are not compared for local members: they keep the ones that were chosen first.
+            var matches =
+                    fromFile.isPresent()
+                            ? clusters.keepingItsPlace(fromFile.get(), started).equals(started)
+                            : request.localMembers() == started.members()
+                                    && request.version()
+                                            .map(started.version()::equals)
+                                            .orElse(true);
+            if (!matches) {
+                throw inProgress(
+                        ErrorCode.CREATE_IN_PROGRESS,
+                        request.name(),
+                        "a creation with a different spec (%s, etcd %s) was interrupted"
+                                .formatted(
+                                        Text.count(started.members(), "member"), started.version()),
+                        "cluster create");
+            }
+            return started;
+        }
+        if (fromFile.isPresent()) {
+            return fromFile.get();
+        }
+        return new LocalClusterSpec(
+                        app.ports(), LocalClusterSpec.portsOf(clusters.specifications()))
+                .create(
+                        request.name(),
+                        request.localMembers(),
+                        request.version().orElse(EtcdVersion.DEFAULT),
+                        app.stateDirectory().root().resolve("data").resolve(request.name()));
+    }
+
+    private ClusterSpec read(String name, Path file, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var spec = new SpecLoader(app, progress).read(file);
+        if (!spec.name().equals(name)) {
+            throw new OperatorException(
+                    Failure.BAD_INPUT,
+                    ErrorCode.USAGE,
+                    "%s describes cluster \"%s\", not \"%s\"".formatted(file, spec.name(), name),
+                    "Nothing was changed.",
+                    "quorate cluster create %s -f %s"
+                            .formatted(spec.name(), ShellText.quoted(file.toString())));
+        }
+        return spec;
+    }
+
+    private static OperatorException inProgress(
+            ErrorCode code, String name, String cause, String command) {
+        return new OperatorException(
+                Failure.REFUSED,
+                code,
+                "cannot create cluster \"%s\": %s".formatted(name, cause),
+                "Nothing was changed.",
+                "run the original `quorate %s` command again to finish it\nquorate cluster destroy %s  # or abandon it"
+                        .formatted(command, name));
+    }
+}

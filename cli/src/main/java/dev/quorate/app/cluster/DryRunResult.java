@@ -1,0 +1,47 @@
+package dev.quorate.app.cluster;
+
+import dev.quorate.manager.plan.PlanPreview;
+import dev.quorate.manager.plan.model.Decision;
+import dev.quorate.manager.plan.model.Decision.Converged;
+import dev.quorate.manager.plan.model.Decision.Proceed;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+
+import java.util.List;
+import java.util.Optional;
+
+/// The steps that a change would take.
+///
+/// @param operation always empty, because a dry run is not journaled
+/// @param end the state after the last step, or the refusal that stops the change
+public record DryRunResult(
+        Optional<String> operation, String cluster, List<Step> steps, String end) {
+
+    /// A planned step and the quorum after it.
+    public record Step(String step, String reason, QuorumAfter quorum) {}
+
+    /// The voter counts after a step.
+    public record QuorumAfter(int voters, int healthy, int need, int tolerate) {}
+
+    public static DryRunResult of(String cluster, PlanPreview preview) {
+        var end =
+                switch (preview.end()) {
+                    case Converged converged -> converged.reason();
+                    case Refuse refuse -> "refused: " + refuse.hazard();
+                    case Decision.Wait wait -> wait.reason();
+                    case Proceed proceed -> proceed.reason();
+                };
+        return new DryRunResult(
+                Optional.empty(),
+                cluster,
+                preview.steps().stream().map(DryRunResult::step).toList(),
+                end);
+    }
+
+    private static Step step(Proceed proceed) {
+        var after = proceed.after();
+        return new Step(
+                PlanPreview.summary(proceed.step()),
+                proceed.reason(),
+                new QuorumAfter(after.voters(), after.healthy(), after.need(), after.tolerate()));
+    }
+}

@@ -1,0 +1,90 @@
+package dev.quorate.app.cluster;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+
+import dev.quorate.Text;
+import dev.quorate.manager.state.ClusterEvent;
+import dev.quorate.manager.state.Journal.Operation;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// An item in a cluster's history: a journaled operation, or an event such as a pause or a refusal
+/// by the daemon.
+///
+/// @param id empty for an event
+/// @param command the command line of an operation, or the text of an event
+/// @param closedAt the end of a wait or a refusal
+/// @param code the error code of a refusal
+/// @param entries the journal entries of an operation's steps
+public record HistoryItem(
+        Optional<String> id,
+        String kind,
+        Instant openedAt,
+        String user,
+        String command,
+        boolean closed,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Instant> closedAt,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) String code,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) String remedy,
+        String result,
+        long stepsDone,
+        List<Entry> entries) {
+
+    /// A journal entry for the start, success or failure of a step.
+    public record Entry(
+            Instant at, String type, String step, String reason, Map<String, String> evidence) {}
+
+    static HistoryItem of(Operation operation) {
+        var entries =
+                operation.entries().stream()
+                        .flatMap(entry ->
+                                entry
+                                        .action()
+                                        .map(step ->
+                                                new Entry(
+                                                        entry.at(),
+                                                        entry.type().name(),
+                                                        step,
+                                                        entry.reason(),
+                                                        entry.evidence()))
+                                        .stream())
+                        .toList();
+        return new HistoryItem(
+                Optional.of(operation.id()),
+                operation.kind(),
+                operation.openedAt(),
+                operation.person(),
+                operation.command(),
+                operation.closed(),
+                Optional.empty(),
+                "",
+                "",
+                operation.result(),
+                operation.stepsDone(),
+                entries);
+    }
+
+    static HistoryItem of(ClusterEvent event) {
+        var hasDuration = event.kind().equals("wait") || event.kind().equals("refuse");
+        var result =
+                hasDuration
+                        ? event.endedAt().map(end -> "until " + Text.time(end)).orElse("ongoing")
+                        : "done";
+        return new HistoryItem(
+                Optional.empty(),
+                event.kind(),
+                event.at(),
+                event.person(),
+                event.text(),
+                !hasDuration || event.endedAt().isPresent(),
+                event.endedAt(),
+                event.code(),
+                event.remedy(),
+                result,
+                0,
+                List.of());
+    }
+}

@@ -1,0 +1,265 @@
+package dev.quorate.app.cluster;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.state.Journal.Operation;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/// Plans changes to individual members and reads their logs. [ChangeService] applies the plans.
+///
+/// A `member` parameter is a member's name or ID. Where no quorum is needed, it may also be a host
+/// name.
+public record MemberService(AppContext app) {
+
+    /// The name of the safety check that keeps a stop or restart from losing quorum.
+    public static final String QUORUM_MARGIN = "quorum-margin";
+
+    /// A spec with more members is invalid.
+    private static final int VOTERS_MAX = 7;
+
+    private static final Duration LOG_PROBE_TIMEOUT = Duration.ofMillis(500);
+
+    /// An action on the processes of members.
+    public enum ProcessAction {
+        START,
+        STOP,
+        RESTART
+    }
+
+    /// Plans starting, stopping or restarting members.
+    ///
+    /// @param members in the order in which to act; empty for all
+    /// @param overrideReason present to override the [#QUORUM_MARGIN] check
+    public ChangePlan plan(
+            Cluster cluster,
+            ProcessAction action,
+            List<String> members,
+            Optional<String> overrideReason)
+            throws IOException, InterruptedException {
+        var hosts = hosts(cluster, members);
+        Intent intent =
+                switch (action) {
+                    case START -> new Intent.Start(hosts);
+                    case STOP -> new Intent.Stop(hosts, overrideReason.isPresent());
+                    case RESTART -> new Intent.Restart(hosts, overrideReason.isPresent());
+                };
+        var command =
+                "member %s %s-c %s%s"
+                        .formatted(
+                                action.name().toLowerCase(Locale.ROOT),
+                                members.stream()
+                                        .map(member -> member + " ")
+                                        .collect(Collectors.joining()),
+                                cluster.name(),
+                                overrideReason
+                                        .map(reason ->
+                                                " --override %s --reason '%s'"
+                                                        .formatted(QUORUM_MARGIN, reason))
+                                        .orElse(""));
+        return new ChangeService(app).plan(cluster, intent, command);
+    }
+
+    private static List<String> hosts(Cluster cluster, List<String> members)
+            throws IOException, InterruptedException {
+        if (members.isEmpty()) {
+            return MemberHosts.occupied(cluster).stream().map(HostSpec::name).toList();
+        }
+        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        return members.stream()
+                .map(member -> MemberHosts.host(view, member, cluster.name()).host().name())
+                .toList();
+    }
+
+    /// Plans adding one voter, or finishing an addition that was interrupted.
+    ///
+    /// @param host null for a free host or a new local one
+    public ChangePlan planAdd(Cluster cluster, @Nullable String host, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var command =
+                "member add %s-c %s".formatted(host == null ? "" : host + " ", cluster.name());
+        var interrupted = interruptedAdd(cluster, command);
+        if (interrupted.filter(Operation::fulfilled).isPresent()) {
+            progress.note(
+                    "note:  the daemon finished the interrupted `member add`; run the command again"
+                            + " to add another member");
+        }
+        var desired = interrupted.isPresent() ? cluster.spec() : withOneMoreVoter(cluster, host);
+        return new ChangeService(app)
+                .plan(cluster, new Intent.Reconcile(Optional.ofNullable(host)), desired, command);
+    }
+
+    /// Finds an earlier run of the same command whose end the user has not seen. The spec, and
+    /// perhaps the cluster, already counts its voter, so a second one must not be added.
+    private static Optional<Operation> interruptedAdd(Cluster cluster, String command)
+            throws IOException {
+        var members = cluster.spec().members();
+        return cluster.state().journal().operations().reversed().stream()
+                .filter(Operation::planned)
+                .filter(operation -> !(operation.intent() instanceof Intent.Repair))
+                .findFirst()
+                .filter(last -> last.intent() instanceof Intent.Reconcile)
+                .filter(last -> last.command().equals(command))
+                .filter(last -> last.members().orElse(members) == members)
+                .filter(last -> !last.closed() || last.endedBy().equals(ClusterReconciler.PERSON));
+    }
+
+    private ClusterSpec withOneMoreVoter(Cluster cluster, @Nullable String host)
+            throws IOException, InterruptedException {
+        var spec = cluster.spec();
+        if (host != null) {
+            MemberHosts.requireInSpec(cluster, host);
+        }
+        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var voters = MemberHosts.voters(view, cluster.name());
+        if (voters >= VOTERS_MAX) {
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.TOO_MANY_VOTERS,
+                    "cannot add a member: cluster \"%s\" has %d voters and the maximum is %d"
+                            .formatted(cluster.name(), voters, VOTERS_MAX),
+                    "Nothing was changed.",
+                    "quorate member list -c " + cluster.name());
+        }
+        if (host != null) {
+            MemberHosts.requireVacant(view, host, cluster.name());
+        }
+        return LocalHostAllocator.withRoomFor(app, spec, view, voters + 1).withMembers(voters + 1);
+    }
+
+    /// Plans promoting a learner to a voter.
+    public ChangePlan planPromote(Cluster cluster, String member)
+            throws IOException, InterruptedException {
+        var learner =
+                MemberHosts.member(
+                        cluster.observe(AppContext.PROBE_TIMEOUT), member, cluster.name());
+        return new ChangeService(app)
+                .plan(
+                        cluster,
+                        new Intent.Promote(learner.member().id()),
+                        "member promote %s -c %s".formatted(member, cluster.name()));
+    }
+
+    /// Plans removing a member. An interrupted removal of the same member resumes, even if the
+    /// member has already left the member list.
+    public ChangePlan planRemove(Cluster cluster, String member)
+            throws IOException, InterruptedException {
+        var changes = new ChangeService(app);
+        var command = "member remove %s -c %s".formatted(member, cluster.name());
+        if (openIntent(cluster) instanceof Intent.Remove interrupted
+                && cluster.names(interrupted.victim()).contains(member)) {
+            // The smaller spec was stored before that removal started.
+            return changes.plan(cluster, interrupted, command);
+        }
+        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var target = MemberHosts.member(view, member, cluster.name()).member();
+        var intent = new Intent.Remove(target.id());
+        if (target.learner()) {
+            return changes.plan(cluster, intent, command);
+        }
+        // The spec's count includes a member that is being replaced and currently has no vote.
+        var members = Math.max(MemberHosts.voters(view, cluster.name()), cluster.spec().members());
+        return changes.plan(
+                cluster, intent, cluster.spec().withMembers(Math.max(1, members - 1)), command);
+    }
+
+    /// Plans replacing a member. An interrupted replacement of the same member resumes, even if the
+    /// member has already left the member list.
+    ///
+    /// @param host for the new member; null for the old member's host or a free one
+    public ChangePlan planReplace(Cluster cluster, String member, @Nullable String host)
+            throws IOException, InterruptedException {
+        var changes = new ChangeService(app);
+        var onto = Optional.ofNullable(host);
+        var command = replaceCommand(cluster, member, onto);
+        if (openIntent(cluster) instanceof Intent.Replace interrupted
+                && cluster.names(interrupted.victim()).contains(member)) {
+            if (host != null && !interrupted.onto().equals(onto)) {
+                throw new OperatorException(
+                        Failure.REFUSED,
+                        ErrorCode.OTHER_RESTORE_PENDING,
+                        "cannot replace %s on host %s: an unfinished replacement was started without that host"
+                                .formatted(member, host),
+                        "Nothing was changed.",
+                        "quorate %s  # finish it first"
+                                .formatted(replaceCommand(cluster, member, interrupted.onto())));
+            }
+            return changes.plan(cluster, interrupted, command);
+        }
+        if (host != null) {
+            MemberHosts.requireInSpec(cluster, host);
+        }
+        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var previous = lastReplacement(cluster, member);
+        if (previous.isPresent()
+                && view.membership().isPresent()
+                && view.member(previous.get().victim()).isEmpty()) {
+            return changes.plan(cluster, previous.get(), command);
+        }
+        var old = MemberHosts.member(view, member, cluster.name());
+        if (host != null && old.host().filter(at -> at.host().name().equals(host)).isEmpty()) {
+            MemberHosts.requireVacant(view, host, cluster.name());
+        }
+        // A healthy member keeps its host until its replacement is a voter, and a host with a
+        // failed disk cannot be reused.
+        var needsSpare =
+                host == null && (old.healthy() || old.host().filter(HostView::reusable).isEmpty());
+        var desired =
+                needsSpare
+                        ? LocalHostAllocator.withSpare(app, cluster.spec(), view)
+                        : cluster.spec();
+        return changes.plan(cluster, new Intent.Replace(old.member().id(), onto), desired, command);
+    }
+
+    private static String replaceCommand(Cluster cluster, String member, Optional<String> host) {
+        return "member replace %s %s-c %s"
+                .formatted(
+                        member,
+                        host.map(name -> "--with " + name + " ").orElse(""),
+                        cluster.name());
+    }
+
+    private static @Nullable Intent openIntent(Cluster cluster) throws IOException {
+        return cluster.state().journal().open().map(Operation::intent).orElse(null);
+    }
+
+    /// Returns the latest planned operation if it replaced this member, so that repeating a command
+    /// that was killed after its last step finds nothing to do. Certificate renewals are not
+    /// planned operations and are skipped.
+    private static Optional<Intent.Replace> lastReplacement(Cluster cluster, String member)
+            throws IOException {
+        var last =
+                cluster.state().journal().operations().reversed().stream()
+                        .filter(Operation::planned)
+                        .findFirst()
+                        .map(Operation::intent);
+        return last.orElse(null) instanceof Intent.Replace replace
+                        && cluster.names(replace.victim()).contains(member)
+                ? Optional.of(replace)
+                : Optional.empty();
+    }
+
+    /// Returns the last lines of a member's etcd log.
+    public List<String> logs(Cluster cluster, String member, int lines)
+            throws IOException, InterruptedException {
+        var host =
+                MemberHosts.host(cluster.observe(LOG_PROBE_TIMEOUT), member, cluster.name()).host();
+        return cluster.hosts().log(host, Math.max(1, lines));
+    }
+}

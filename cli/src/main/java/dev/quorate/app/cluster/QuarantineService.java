@@ -1,0 +1,116 @@
+package dev.quorate.app.cluster;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.Caller;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.state.LockManager.HeldLock;
+import dev.quorate.manager.state.LockManager.Role;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Lists and deletes quarantined member data.
+public record QuarantineService(AppContext app) {
+
+    /// Missing data is usually noticed within this time.
+    private static final Duration RECENT = Duration.ofDays(1);
+
+    /// One quarantined data directory.
+    public record Item(
+            String host, String name, String reason, long bytes, Instant at, String path) {}
+
+    /// A proposed deletion of one quarantined data directory.
+    public record PurgePlan(Cluster cluster, HostSpec host, String name) {}
+
+    /// Returns the quarantined data on all hosts of a cluster.
+    public List<Item> list(Cluster cluster) throws IOException {
+        var items = new ArrayList<Item>();
+        for (var host : cluster.spec().hosts()) {
+            for (var data : cluster.hosts().asides(host)) {
+                items.add(
+                        new Item(
+                                host.name(),
+                                data.name(),
+                                data.reason(),
+                                data.bytes(),
+                                data.when(),
+                                data.path().toString()));
+            }
+        }
+        return items;
+    }
+
+    /// Plans a deletion. The name is checked when the plan is applied.
+    public PurgePlan planPurge(Cluster cluster, String host, String name) throws IOException {
+        var found =
+                cluster.spec()
+                        .host(host)
+                        .orElseThrow(() ->
+                                new OperatorException(
+                                        Failure.NOT_FOUND,
+                                        ErrorCode.NO_SUCH_HOST,
+                                        "cluster \"%s\" has no host \"%s\""
+                                                .formatted(cluster.name(), host),
+                                        "Nothing was changed.",
+                                        "quorate member quarantine list -c " + cluster.name()));
+        return new PurgePlan(cluster, found, name);
+    }
+
+    /// Returns whether the data was quarantined less than a day ago.
+    public boolean isRecent(PurgePlan plan) throws IOException {
+        var cutoff = app.clock().instant().minus(RECENT);
+        return plan.cluster().hosts().asides(plan.host()).stream()
+                .anyMatch(data -> data.name().equals(plan.name()) && data.when().isAfter(cutoff));
+    }
+
+    /// Deletes the data permanently.
+    public void apply(PurgePlan plan, Duration lockTimeout, Caller caller) throws IOException {
+        try (var lock = lock(plan, lockTimeout, caller)) {
+            lock.check();
+            plan.cluster().hosts().purgeAside(plan.host(), plan.name());
+        }
+    }
+
+    /// Acquires the operation lock. It is required even on a full disk, because a concurrent
+    /// quarantine step could resume with the directory that is being deleted.
+    private static HeldLock lock(PurgePlan plan, Duration timeout, Caller caller)
+            throws IOException {
+        var cluster = plan.cluster();
+        var command =
+                "member quarantine purge %s %s -c %s"
+                        .formatted(plan.host().name(), plan.name(), cluster.name());
+        try {
+            return cluster.lock(Role.OPERATION, command, caller.user(), timeout);
+        } catch (IOException failure) {
+            throw diskFull(failure, cluster.state().directory()).orElseThrow(() -> failure);
+        }
+    }
+
+    /// Explains a lock file that could not be written for lack of space. Returns empty for other
+    /// failures.
+    static Optional<OperatorException> diskFull(IOException failure, Path directory) {
+        return Optional.of(String.valueOf(failure.getMessage()))
+                .filter(message ->
+                        message.contains("No space left") || message.contains("quota exceeded"))
+                .map(message ->
+                        new OperatorException(
+                                Failure.HOST_ACCESS,
+                                ErrorCode.STATE_DIR_FULL,
+                                "cannot write the lock file in %s: %s"
+                                        .formatted(directory, message),
+                                "Nothing was deleted.",
+                                "free a few kilobytes on that disk, for example with `journalctl"
+                                        + " --vacuum-size=50M`\n"
+                                        + "then run the same command again",
+                                failure));
+    }
+}

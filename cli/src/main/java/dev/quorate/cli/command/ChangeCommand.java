@@ -1,0 +1,98 @@
+package dev.quorate.cli.command;
+
+import dev.quorate.Text;
+import dev.quorate.app.cluster.ChangePlan;
+import dev.quorate.app.cluster.ChangeResult;
+import dev.quorate.app.cluster.ChangeService;
+import dev.quorate.app.cluster.PauseService;
+import dev.quorate.cli.option.ChangeOptions;
+import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.control.Cluster;
+
+import picocli.CommandLine.Mixin;
+
+import java.io.IOException;
+
+/// The base class of commands that show a plan, ask for confirmation and then change a cluster.
+public abstract class ChangeCommand extends BaseCommand {
+
+    /// Asks the user to confirm a change, and throws if the user does not.
+    protected interface Confirmation {
+        /// Accepts the change without asking.
+        Confirmation NONE = () -> {};
+
+        void ask() throws IOException;
+    }
+
+    @Mixin protected ChangeOptions change;
+    @Mixin protected OutputOptions output;
+
+    /// Waits, as far as `--wait` allows, until no other operation is changing the cluster.
+    protected final void awaitReady(Cluster cluster) throws IOException, InterruptedException {
+        new ChangeService(app()).awaitReady(cluster, change.lockTimeout(), terminal());
+    }
+
+    /// Returns a yes-or-no prompt.
+    protected final Confirmation prompt(String question) {
+        return () -> terminal().confirm(change, question);
+    }
+
+    /// Shows a plan and, unless this is a dry run, confirms and applies it.
+    ///
+    /// @param outcome the start of the result line, such as `Member prod-2 replaced`
+    protected final int execute(ChangePlan plan, Confirmation confirmation, String outcome)
+            throws IOException, InterruptedException {
+        var terminal = terminal();
+        if (change.dryRun) {
+            PlanView.printDryRun(terminal, plan, output.format);
+            return ExitCode.DONE;
+        }
+        PlanView.print(terminal, plan);
+        plan.requireAllowed();
+        if (!plan.isNoOp()) {
+            confirmation.ask();
+        }
+        print(new ChangeService(app()).apply(plan, change.timeouts(), caller(), terminal), outcome);
+        return ExitCode.DONE;
+    }
+
+    /// Confirms and applies a change to the pause settings, unless this is a dry run.
+    protected final int execute(PauseService.Plan plan) throws IOException {
+        var terminal = terminal();
+        if (change.dryRun) {
+            terminal.print(
+                    plan.dryRun(),
+                    output.format,
+                    _ -> terminal.data("Would %s. Nothing was changed.".formatted(plan.action())));
+        } else {
+            terminal.confirm(change, PlanView.capitalized(plan.action()));
+            terminal.print(
+                    new PauseService(app()).apply(plan, caller()),
+                    output.format,
+                    _ -> terminal.data(plan.outcome()));
+        }
+        return ExitCode.DONE;
+    }
+
+    /// Prints the result of a change, such as `Cluster "prod" created: 3/3 members healthy
+    /// (2.10s)`.
+    protected final void print(ChangeResult result, String outcome) {
+        var terminal = terminal();
+        terminal.print(
+                result,
+                output.format,
+                _ ->
+                        terminal.data(
+                                "%s: %s (%s)"
+                                        .formatted(
+                                                outcome,
+                                                result.result(),
+                                                Text.seconds(result.took()))));
+    }
+
+    /// Returns `Cluster "NAME"`, the subject of most result lines.
+    protected static String subject(Cluster cluster) {
+        return "Cluster \"%s\"".formatted(cluster.name());
+    }
+}

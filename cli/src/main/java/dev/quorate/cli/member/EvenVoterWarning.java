@@ -1,0 +1,24 @@
+package dev.quorate.cli.member;
+
+import dev.quorate.cli.command.Terminal;
+import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.spec.ClusterSpec;
+
+/// Warns about an even number of voters, which needs a larger quorum without tolerating more
+/// failures.
+final class EvenVoterWarning {
+
+    private EvenVoterWarning() {}
+
+    /// Prints the warning if it applies, and returns the exit code.
+    static int warn(Terminal terminal, ClusterSpec spec) {
+        if (spec.members() % 2 != 0) {
+            return ExitCode.DONE;
+        }
+        terminal.note(
+                "warning: %d voters tolerate no more failures than %d; use an odd number"
+                        .formatted(spec.members(), spec.members() - 1));
+        terminal.next("quorate cluster scale %d -c %s".formatted(spec.members() + 1, spec.name()));
+        return ExitCode.WARNINGS;
+    }
+}

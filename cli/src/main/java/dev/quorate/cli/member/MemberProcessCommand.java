@@ -1,0 +1,48 @@
+package dev.quorate.cli.member;
+
+import dev.quorate.app.cluster.MemberService;
+import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.OverrideOptions;
+
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/// The base class of the commands that start, stop and restart members.
+abstract class MemberProcessCommand extends ChangeCommand {
+
+    @Parameters(
+            paramLabel = "MEMBER",
+            arity = "0..*",
+            description = "Member names, IDs or hosts (default: all members).")
+    private List<String> members = List.of();
+
+    @Mixin private ClusterOption option;
+
+    /// Runs an action that can lose quorum, after asking for confirmation.
+    final int run(MemberService.ProcessAction action, OverrideOptions override, String verb)
+            throws IOException, InterruptedException {
+        var question =
+                verb + " " + (members.isEmpty() ? "all members" : String.join(", ", members));
+        return run(
+                action,
+                override.reasonFor(MemberService.QUORUM_MARGIN, spec.commandLine()),
+                prompt(question));
+    }
+
+    final int run(
+            MemberService.ProcessAction action,
+            Optional<String> overrideReason,
+            Confirmation confirmation)
+            throws IOException, InterruptedException {
+        try (var cluster = app().open(option.required())) {
+            awaitReady(cluster);
+            var plan = new MemberService(app()).plan(cluster, action, members, overrideReason);
+            return execute(plan, confirmation, subject(cluster));
+        }
+    }
+}
