@@ -81,7 +81,7 @@ class ReturnIT {
         assertThat(Files.readAllLines(file)).hasSize(KEYS);
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
-        watched.quorate.run(keys("--to-file", file.toString())).expectRefusal(2, "exists already");
+        watched.quorate.run(keys("--to-file", file.toString())).expectRefusal(2, "already exists");
     }
 
     @Test
@@ -190,7 +190,7 @@ class ReturnIT {
     void everyCommandOfTheRunbookExists() throws Exception {
         var book = watched.quorate.done("dr", "runbook", "-c", Watched.NAME).out();
 
-        assertThat(book).contains("revisions 1 to ").contains("last drill").contains("passed");
+        assertThat(book).contains("revisions 1 to ").contains("Last drill").contains("passed");
         for (var command : Commands.of(book)) {
             watched.quorate.done(Commands.helpOf(command));
         }

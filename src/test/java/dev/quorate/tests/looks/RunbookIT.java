@@ -129,7 +129,7 @@ class RunbookIT {
         }
 
         void aMemberIsLost() throws Exception {
-            var lost = chapter("A member is lost");
+            var lost = chapter("A member is down");
             assertThat(lost).hasSize(3);
             var name = lost.get(1).get(2);
             process(host(name)).kill();
@@ -231,7 +231,7 @@ class RunbookIT {
         }
 
         void aMajorityIsLost() throws Exception {
-            var lost = chapter("A majority is lost");
+            var lost = chapter("Quorum is lost");
             assertThat(lost).hasSize(6);
             MemberProcess.under(members()).subList(0, 2).forEach(MemberProcess::kill);
             type(lost.get(0));
@@ -262,13 +262,13 @@ class RunbookIT {
         }
 
         void practice() {
-            var practice = chapter("Practice");
+            var practice = chapter("Test the restore");
             assertThat(practice).hasSize(2).allSatisfy(this::type);
         }
 
         /// Last of all, since each chapter is about this cluster.
         void theOldClusterIsNeededNoMore() {
-            var destroy = new ArrayList<>(chapter("A majority is lost").getLast());
+            var destroy = new ArrayList<>(chapter("Quorum is lost").getLast());
             assertThat(destroy).containsExactly("cluster", "destroy", Watched.NAME);
             // The answer to its question: nobody sits at this terminal.
             destroy.addAll(List.of("--confirm", Watched.NAME));

@@ -144,7 +144,7 @@ class AttackIT {
     /// @return the revision that came back, with every key as the cluster had it
     private static long expectTruth(InProcess by, String... target) throws Exception {
         var restored = restore(by, target).expect(0).json();
-        long revision = restored.path("proof").path("revision").asLong();
+        long revision = restored.path("verification").path("revision").asLong();
         assertThat(PointBench.pairs(Path.of(restored.path("file").asString()), 0))
                 .isEqualTo(TRUTHS.get(revision))
                 .isNotEmpty();
@@ -382,7 +382,7 @@ class AttackIT {
 
         expectOfferedInsteadOfTheLatest(last - 2);
         assertThat(restore(bench.manager, "--to-revision", "" + (last - 2)).err())
-                .contains("the store was set back");
+                .contains("the store was rolled back");
         expectNamed(newer, "set back");
         expectNamed("log/", "set back");
     }

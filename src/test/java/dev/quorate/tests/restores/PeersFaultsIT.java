@@ -99,8 +99,8 @@ class PeersFaultsIT {
                                 .startsWith(base64("session") + "=")
                                 .contains("mod " + leased.put() + " ")
                                 .endsWith("lease " + Long.parseLong(leased.id(), 16)));
-        assertThat(restored.path("proof").path("revision").asLong()).isEqualTo(last);
-        assertThat(restored.path("proof").path("equal").asBoolean()).isTrue();
+        assertThat(restored.path("verification").path("revision").asLong()).isEqualTo(last);
+        assertThat(restored.path("verification").path("equal").asBoolean()).isTrue();
         // The lease is a living one: it runs out where the key was restored, too.
         await("the end of the lease")
                 .atMost(PointBench.DEADLINE)

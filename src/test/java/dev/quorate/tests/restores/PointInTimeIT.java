@@ -130,12 +130,12 @@ class PointInTimeIT {
                             .json();
 
             assertThat(PointBench.pairs(file, 0)).isEqualTo(truth.pairs());
-            assertThat(restored.path("proof").path("revision").asLong())
+            assertThat(restored.path("verification").path("revision").asLong())
                     .isEqualTo(truth.revision());
-            assertThat(restored.path("proof").path("keys").asLong())
+            assertThat(restored.path("verification").path("keys").asLong())
                     .isEqualTo(truth.pairs().size());
             leased += PointBench.leases(file).size();
-            proven += restored.path("proof").path("sample").isNull() ? 0 : 1;
+            proven += restored.path("verification").path("sample").isNull() ? 0 : 1;
         }
         assertThat(leased).as("leases that came back").isPositive();
         assertThat(proven).as("restores held against an answer of the cluster").isPositive();
@@ -167,7 +167,7 @@ class PointInTimeIT {
 
         assertThat(on.pairs("served")).isEqualTo(truth.pairs());
         assertThat(restored.path("revision").asLong()).isEqualTo(highest + BUMP);
-        assertThat(restored.path("proof").path("served").path("compactRevision").asLong())
+        assertThat(restored.path("verification").path("served").path("compactRevision").asLong())
                 .isEqualTo(highest + BUMP);
         assertThat(restored.path("seconds").path("rebuild").asDouble()).isPositive();
         for (var pair : truth.pairs()) {
@@ -230,7 +230,7 @@ class PointInTimeIT {
 
         assertThat(plan.path("target").path("revision").asLong()).isEqualTo(deletedAt - 1);
         assertThat(plan.path("explanation").toString())
-                .contains("revision %,d".formatted(deletedAt));
+                .contains("revision %d".formatted(deletedAt));
         assertThat(PointBench.pairs(file, 0)).anyMatch(pair -> pair.startsWith("Y29uZmln="));
         restore(bench, "plan", "--before-delete", "never", "--as", "x", "--local", "1").expect(8);
     }
@@ -246,8 +246,8 @@ class PointInTimeIT {
         assertThat(plan.path("lost").path("live").asBoolean()).isTrue();
         assertThat(plan.path("segments").path("count").asInt()).isPositive();
         assertThat(plan.path("estimateSeconds").asDouble()).isPositive();
-        assertThat(plan.path("inside").path("keys").asInt()).isEqualTo(truth(3).pairs().size());
-        assertThat(plan("--latest").path("inside").path("encryptionKeys").toString())
+        assertThat(plan.path("contents").path("keys").asInt()).isEqualTo(truth(3).pairs().size());
+        assertThat(plan("--latest").path("contents").path("encryptionKeys").toString())
                 .contains("aescbc", "key1");
     }
 
@@ -259,7 +259,7 @@ class PointInTimeIT {
         var restored = toFile(file, "--to-revision", "" + last.revision(), "--keep-history");
 
         assertThat(restored.path("revision").asLong()).isEqualTo(last.revision());
-        var compacted = restored.path("proof").path("compactRevision").asLong();
+        var compacted = restored.path("verification").path("compactRevision").asLong();
         var earlier =
                 bench.truths.stream()
                         .filter(truth -> truth.revision() >= Math.max(1, compacted))
@@ -292,7 +292,7 @@ class PointInTimeIT {
         var restored = toFile(file, "--to-revision", "" + truth.revision(), "--no-bump");
 
         assertThat(restored.path("revision").asLong()).isEqualTo(truth.revision());
-        assertThat(restored.path("proof").path("compactRevision").asLong())
+        assertThat(restored.path("verification").path("compactRevision").asLong())
                 .isEqualTo(truth.revision());
         assertThat(etcdutl(files, "snapshot", "status", file.toString(), "-w", "json"))
                 .contains("\"revision\":" + truth.revision());

@@ -120,7 +120,7 @@ class RestoreIT {
                         .json();
         try (var cluster = open(stranger, "again");
                 var values = values(cluster)) {
-            assertThat(restored.get("proof").get("keys").asLong()).isEqualTo(KEYS);
+            assertThat(restored.get("verification").get("keys").asLong()).isEqualTo(KEYS);
             assertThat(restored.get("members").asInt()).isEqualTo(3);
             assertThat(restored.get("revision").asLong())
                     .isEqualTo(backup.get("revision").asLong() + 1_000_000_000L);
@@ -134,7 +134,7 @@ class RestoreIT {
                             .json()
                             .get("clusterId")
                             .asString();
-            assertThat(restored.get("proof").get("clusterId").asString()).isNotEqualTo(ids);
+            assertThat(restored.get("verification").get("clusterId").asString()).isNotEqualTo(ids);
         } finally {
             stranger.done("cluster", "destroy", "again", "--confirm", "again");
         }
@@ -165,7 +165,7 @@ class RestoreIT {
 
             assertThat(restored.get("revision").asLong())
                     .isEqualTo(backup.get("revision").asLong());
-            assertThat(restored.get("proof").get("compactRevision").asLong())
+            assertThat(restored.get("verification").get("compactRevision").asLong())
                     .isEqualTo(backup.get("revision").asLong());
         } finally {
             owner.done("cluster", "destroy", "same", "--confirm", "same");
@@ -241,7 +241,7 @@ class RestoreIT {
                                     "json")
                             .json();
 
-            assertThat(restored.get("proof").get("keys").asLong()).isZero();
+            assertThat(restored.get("verification").get("keys").asLong()).isZero();
             assertThat(restored.get("revision").asLong()).isEqualTo(1_000_000_001L);
         } finally {
             owner.run("cluster", "destroy", "empty", "--confirm", "empty");

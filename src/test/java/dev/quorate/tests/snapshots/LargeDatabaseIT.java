@@ -141,7 +141,7 @@ class LargeDatabaseIT {
 
         assertThat(restored.err()).contains("Heap Max Capacity: 256M");
         assertThat(Files.size(file)).isGreaterThan(DATABASE_BYTES);
-        assertThat(restored.json().path("proof").path("keys").asLong()).isEqualTo(VALUES);
+        assertThat(restored.json().path("verification").path("keys").asLong()).isEqualTo(VALUES);
         var data = home.resolve("returned");
         var etcdutl = EtcdPrograms.of("3.6.16").directory().resolve("etcdutl");
         var tool =

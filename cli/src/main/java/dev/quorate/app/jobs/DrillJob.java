@@ -6,6 +6,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
+import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.restore.DrillService;
 import dev.quorate.backup.catalog.DrillRecord;
@@ -145,14 +146,16 @@ final class DrillJob implements Job {
             }
             requireBackup(task.cluster());
             var clock = app.clock();
-            var rehearsal = DrillService.of(scope, new RestoreTarget.Latest(), clock);
+            var drills = new DrillService(app, scope);
+            var plan = drills.plan(new RestoreTarget.Latest(), ProgressListener.NONE);
             task.begin().begin();
             var damage = new ArrayList<OperatorException>();
             var drill =
-                    rehearsal.hold(
+                    drills.run(
+                            plan,
                             new DrillRunner.Setting(
                                     MEMBERS,
-                                    binaries.of(rehearsal.version()),
+                                    binaries.of(plan.version()),
                                     app.ports(),
                                     ClusterReconciler.PERSON,
                                     BuildVersion.read(),
@@ -163,7 +166,7 @@ final class DrillJob implements Job {
                                     TransferListener.none(),
                                     damage::add));
             task.hold().check();
-            rehearsal.keep(drill);
+            drills.record(plan, drill);
             return outcome(drill, damage.stream().findFirst());
         }
     }

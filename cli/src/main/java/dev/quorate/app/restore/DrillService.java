@@ -1,5 +1,9 @@
 package dev.quorate.app.restore;
 
+import dev.quorate.app.AppContext;
+import dev.quorate.app.BuildVersion;
+import dev.quorate.app.Caller;
+import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.DrillRecords;
@@ -9,7 +13,6 @@ import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.RestorePlan;
-import dev.quorate.restore.RestoreRates;
 import dev.quorate.restore.drill.DrillRunner;
 import dev.quorate.restore.drill.LatestDrill;
 import dev.quorate.restore.plan.RestoreTarget;
@@ -19,70 +22,97 @@ import dev.quorate.restore.rebuild.RestoreSource;
 import dev.quorate.restore.rebuild.RevisionBump;
 
 import java.io.IOException;
-import java.time.InstantSource;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
-/// A drill of a known cluster: planned, held, and kept in mind, whoever asked for it.
-public record DrillService(BackupScope scope, RestoreSource archive, RestorePlan plan) {
-    public static DrillService of(BackupScope scope, RestoreTarget wanted, InstantSource clock)
+/// Plans, runs and records restore drills, for both the `dr` commands and the daemon.
+public record DrillService(AppContext app, BackupScope scope) {
+    /// A planned drill.
+    public record Plan(RestorePlan restore, RestoreSource source) {
+        public EtcdVersion version() {
+            return restore.shape().version();
+        }
+    }
+
+    /// Plans a drill of a cluster in the state directory.
+    public Plan plan(RestoreTarget target, ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources =
-                RestoreSources.of(
-                        scope, new TrustedSigners.Known(scope.trusted().orElseThrow()), clock);
-        var choice = sources.chooser().choose(wanted).orThrow();
-        var version = EtcdVersion.parse(choice.route().base().manifest().etcdVersion());
-        // A drill is held to find what is damaged, not to get round it.
-        return new DrillService(
-                scope,
-                sources.archive(wanted).withoutOthers(),
-                new RestorePlan(
-                        choice,
-                        new RebuildOptions(
-                                RevisionBump.beyond(sources.highestRevision()), false, version)));
+        var trust = new TrustedSigners.Known(scope.trusted().orElseThrow());
+        var sources = RestoreSources.of(scope, trust, app.clock(), progress);
+        var point = sources.chooser().choose(target).orThrow();
+        var options =
+                new RebuildOptions(
+                        RevisionBump.beyond(sources.highestRevision()),
+                        false,
+                        RestorePlanner.backupVersion(point));
+        // A drill must report corruption, not work around it.
+        return new Plan(new RestorePlan(point, options), sources.archive(target).withoutOthers());
     }
 
-    public EtcdVersion version() {
-        return plan.shape().version();
-    }
-
-    public DrillRecord hold(DrillRunner.Setting setting, DrillRunner.Listeners listeners)
+    /// Runs a drill with progress for a user. The caller then calls [#record].
+    ///
+    /// @param timeout the time allowed for the members to start
+    public DrillRecord run(
+            Plan plan, int members, Duration timeout, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
-        return new DrillRunner(scope.home(), archive, plan, setting).run(listeners);
+        var settings =
+                new DrillRunner.Setting(
+                        members,
+                        app.binaries(plan.version(), progress),
+                        app.ports(),
+                        caller.user(),
+                        BuildVersion.read(),
+                        timeout,
+                        app.clock());
+        try (var transfer = progress.transfer()) {
+            return run(
+                    plan,
+                    settings,
+                    new DrillRunner.Listeners(
+                            progress.steps(),
+                            transfer,
+                            corruption ->
+                                    transfer.note(
+                                            "next:  "
+                                                    + corruption
+                                                            .remedy()
+                                                            .replace("\n", "\n       "))));
+        }
     }
 
-    /// Stores what came of it, and lets estimates of restores follow it.
-    public void keep(DrillRecord drill) throws IOException, InterruptedException {
-        remember(scope, drill);
-        var proof = proof(drill, plan.choice().route().base().manifest());
-        if (proof.isPresent()) {
-            scope.backups().record(proof.get(), scope.cluster().orElseThrow().pki().signer());
+    public DrillRecord run(Plan plan, DrillRunner.Setting settings, DrillRunner.Listeners listeners)
+            throws IOException, InterruptedException {
+        return new DrillRunner(scope.home(), plan.source(), plan.restore(), settings)
+                .run(listeners);
+    }
+
+    /// Stores the result, raises the backup's verification level, and updates restore estimates.
+    public void record(Plan plan, DrillRecord drill) throws IOException, InterruptedException {
+        save(drill);
+        var chain = plan.restore().choice().route();
+        var verification = verification(drill, chain.base().manifest());
+        if (verification.isPresent()) {
+            scope.backups()
+                    .record(verification.get(), scope.cluster().orElseThrow().pki().signer());
         }
         if (drill.passed()) {
-            var home = scope.home().root();
-            RestoreRates.read(home)
-                    .learn(
-                            plan.choice().route(),
-                            scope.address().toString(),
-                            drill.members(),
-                            drill.took())
-                    .write(home);
+            RestoreService.recordRates(scope, chain, drill.members(), drill.took());
         }
     }
 
-    /// This manager remembers it also when the store does not take it.
-    static void remember(BackupScope scope, DrillRecord drill)
-            throws IOException, InterruptedException {
+    /// Saves the result locally first, so that it survives a failure of the backup store.
+    void save(DrillRecord drill) throws IOException, InterruptedException {
         var cluster = scope.cluster().orElseThrow();
         LatestDrill.write(cluster.state(), drill);
         DrillRecords.open(scope.store(), scope.name()).record(drill, cluster.pki().signer());
     }
 
-    /// What a drill proves of the snapshot that it started from.
+    /// Returns the verification that a drill provides for its backup.
     ///
-    /// Changes behind it take nothing from that: before any is added, every entry of the snapshot
-    /// is read and held against its manifest, so no damage hides in what was overwritten later. Of
-    /// a snapshot that was cut off at an earlier revision only a part was tried out.
-    static Optional<VerificationRecord> proof(DrillRecord drill, Manifest base) {
+    /// Replayed changes cannot hide corruption, because every entry of the snapshot is checked
+    /// against its manifest first. A drill of an earlier revision tests only part of the snapshot.
+    static Optional<VerificationRecord> verification(DrillRecord drill, Manifest base) {
         if (!drill.passed() || drill.revision() < base.revision()) {
             return Optional.empty();
         }
@@ -101,5 +131,21 @@ public record DrillService(BackupScope scope, RestoreSource archive, RestorePlan
                                         drill.took().total().toMillis())),
                         drill.toolVersion(),
                         drill.at()));
+    }
+
+    /// Returns up to `limit` of the most recent drills.
+    public DrillResult.History history(int limit, ProgressListener progress) throws IOException {
+        scope.tellTrust(progress);
+        var drills =
+                scope.trusted().isEmpty()
+                        ? List.<DrillRecord>of()
+                        : DrillRecords.open(scope.store(), scope.name())
+                                .newest(scope.trusted().get(), limit);
+        var now = app.clock().instant();
+        return new DrillResult.History(
+                drills.stream().map(DrillResult::of).toList(),
+                drills.stream()
+                        .findFirst()
+                        .map(last -> Duration.between(last.at(), now).toSeconds()));
     }
 }

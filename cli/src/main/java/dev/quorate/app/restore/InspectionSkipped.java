@@ -5,18 +5,18 @@ import dev.quorate.Text;
 import java.util.ArrayList;
 import java.util.Optional;
 
-/// Why a plan did not look inside what would be brought back. Without a word, who reads it would
-/// take it that Kubernetes needs no keys for its values.
+/// The reason why a plan does not summarize the contents of a backup. It is always shown, so that a
+/// missing summary is not read as "no Kubernetes encryption keys required".
 ///
-/// @param sealed whether nobody here can open it
-/// @param bytes that would be fetched; 0 when that is no obstacle
-public record InspectionSkipped(boolean sealed, long bytes) {
-    /// What is small is fetched without being asked for.
+/// @param encrypted whether no available identity decrypts the backup
+/// @param bytes the download size if it is over the limit; otherwise 0
+public record InspectionSkipped(boolean encrypted, long bytes) {
+    /// Smaller backups are inspected automatically.
     private static final long INSPECT_BYTES_MAX = 64L << 20;
 
-    /// @param openable whether somebody here can open it
-    /// @param inspect whether it is to be fetched whatever its size
-    /// @return empty when it is to be looked at
+    /// @param openable whether the backup is unencrypted or an identity decrypts it
+    /// @param inspect whether to ignore the size limit
+    /// @return empty if the backup should be inspected
     public static Optional<InspectionSkipped> of(boolean openable, long bytes, boolean inspect) {
         boolean large = !inspect && bytes > INSPECT_BYTES_MAX;
         return openable && !large
@@ -25,14 +25,14 @@ public record InspectionSkipped(boolean sealed, long bytes) {
     }
 
     public String text() {
-        var ways = new ArrayList<String>();
-        if (sealed) {
-            ways.add("--identity FILE opens it");
+        var options = new ArrayList<String>();
+        if (encrypted) {
+            options.add("--identity FILE");
         }
         if (bytes > 0) {
-            ways.add("--inspect fetches its " + Text.size(bytes));
+            options.add("--inspect (downloads %s)".formatted(Text.size(bytes)));
         }
-        return "not looked at, nor for encryption keys that Kubernetes needs: "
-                + String.join(", ", ways);
+        return "not inspected, so required Kubernetes encryption keys are unknown; add "
+                + String.join(" and ", options);
     }
 }

@@ -1,79 +1,104 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.backup.catalog.DrillRecord.Phases;
-import dev.quorate.cli.output.Document;
-import dev.quorate.cli.restore.RestoreView;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.restore.RestoreReport;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
 
-import org.jspecify.annotations.Nullable;
-
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Optional;
 
-/// What `restore run` prints as a document.
-public final class RestoreResult {
-    private RestoreResult() {}
-
-    public static Document of(RestoreReport report) {
-        return new Document()
-                .with("cluster", report.cluster())
-                .with("file", null)
-                .with("lineage", report.lineage())
-                .with("revision", report.proof().revision())
-                .with("members", report.members())
-                .with(
-                        "proof",
-                        proof(
-                                report.store(),
-                                report.proof().asFile(),
-                                "%016x".formatted(report.proof().clusterId())))
-                .with("inside", RestoreView.document(report.store().insight()))
-                .with("seconds", RestoreView.seconds(report.phases()));
+/// The result of a restore into a cluster or a file.
+///
+/// @param revision the revision that the cluster serves or the file contains, after any bump
+/// @param members 0 for a file
+public record RestoreResult(
+        Optional<String> cluster,
+        Optional<String> file,
+        String lineage,
+        long revision,
+        int members,
+        Verification verification,
+        RestoreContents contents,
+        PhaseTimes seconds) {
+    /// The restored revision before the bump, and the evidence that it is correct.
+    ///
+    /// @param equal true if a comparison was possible and otherwise empty; a mismatch fails the
+    ///   restore
+    /// @param clusterId the ID of the new cluster
+    /// @param served the same data after the bump
+    /// @param sample the source cluster's HashKV sample that matched
+    public record Verification(
+            Optional<Boolean> equal,
+            long revision,
+            long compactRevision,
+            String hashKv,
+            long keys,
+            Optional<String> clusterId,
+            Served served,
+            Optional<Sample> sample) {
+        static Verification of(
+                RebuiltSnapshot snapshot, boolean compared, Optional<String> clusterId) {
+            var rebuilt = snapshot.rebuilt();
+            var file = rebuilt.report();
+            return new Verification(
+                    compared ? Optional.of(true) : Optional.empty(),
+                    rebuilt.revision(),
+                    rebuilt.compactRevision(),
+                    Integer.toUnsignedString(rebuilt.hashKv()),
+                    file.keys(),
+                    clusterId,
+                    new Served(
+                            file.revision(),
+                            file.compactRevision(),
+                            Integer.toUnsignedString(file.hashKv())),
+                    snapshot.mark().map(Sample::of));
+        }
     }
 
-    public static Document of(Path file, String lineage, RebuiltSnapshot store, Phases phases) {
-        return new Document()
-                .with("cluster", null)
-                .with("file", file.toString())
-                .with("lineage", lineage)
-                .with("revision", store.rebuilt().report().revision())
-                .with("members", 0)
-                .with("proof", proof(store, store.mark().isPresent(), null))
-                .with("inside", RestoreView.document(store.insight()))
-                .with("seconds", RestoreView.seconds(phases));
+    /// The revisions and hash of the rebuilt snapshot.
+    public record Served(long revision, long compactRevision, String hashKv) {}
+
+    /// A HashKV response from a member of the source cluster.
+    public record Sample(
+            String member, long revision, long compactRevision, String hashKv, Instant at) {
+        static Sample of(HashKvSample sample) {
+            return new Sample(
+                    sample.member().toString(),
+                    sample.revision(),
+                    sample.compactRevision(),
+                    Integer.toUnsignedString(sample.hash()),
+                    sample.at());
+        }
     }
 
-    /// The revision that was wanted, before revisions were raised, and what is served in its place.
-    private static Document proof(
-            RebuiltSnapshot store, boolean compared, @Nullable String clusterId) {
-        var rebuilt = store.rebuilt();
-        var file = rebuilt.report();
-        return new Document()
-                // What is not equal ends the command before.
-                .with("equal", compared ? true : null)
-                .with("revision", rebuilt.revision())
-                .with("compactRevision", rebuilt.compactRevision())
-                .with("hashKv", Integer.toUnsignedString(rebuilt.hashKv()))
-                .with("keys", file.keys())
-                .with("clusterId", clusterId)
-                .with(
-                        "served",
-                        new Document()
-                                .with("revision", file.revision())
-                                .with("compactRevision", file.compactRevision())
-                                .with("hashKv", Integer.toUnsignedString(file.hashKv())))
-                .with(
-                        "sample",
-                        store.mark()
-                                .map(mark ->
-                                        new Document()
-                                                .with("member", mark.member().toString())
-                                                .with("revision", mark.revision())
-                                                .with("compactRevision", mark.compactRevision())
-                                                .with(
-                                                        "hashKv",
-                                                        Integer.toUnsignedString(mark.hash()))
-                                                .with("at", mark.at().toString()))
-                                .orElse(null));
+    static RestoreResult of(RestoreReport report) {
+        var verified = report.proof();
+        return new RestoreResult(
+                Optional.of(report.cluster()),
+                Optional.empty(),
+                report.lineage(),
+                verified.revision(),
+                report.members(),
+                Verification.of(
+                        report.store(),
+                        verified.asFile(),
+                        Optional.of("%016x".formatted(verified.clusterId()))),
+                RestoreContents.of(report.store().insight()),
+                PhaseTimes.of(report.phases()));
+    }
+
+    static RestoreResult of(Path file, LineageId lineage, RebuiltSnapshot snapshot, Phases phases) {
+        return new RestoreResult(
+                Optional.empty(),
+                Optional.of(file.toString()),
+                lineage.text(),
+                snapshot.rebuilt().report().revision(),
+                0,
+                Verification.of(snapshot, snapshot.mark().isPresent(), Optional.empty()),
+                RestoreContents.of(snapshot.insight()),
+                PhaseTimes.of(phases));
     }
 }

@@ -1,6 +1,7 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.OperatorException;
+import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Manifest;
@@ -13,7 +14,6 @@ import dev.quorate.backup.log.LogCursor;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.certs.VerifyingKey;
-import dev.quorate.cli.command.Terminal;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
@@ -23,11 +23,13 @@ import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.plan.LiveRevision;
 import dev.quorate.restore.plan.LogSearch;
 import dev.quorate.restore.plan.RestorableCatalog;
+import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestorePointResolver;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.SnapshotHistorySearch;
 import dev.quorate.restore.plan.TrustedSigners;
 import dev.quorate.restore.rebuild.RestoreSource;
+import dev.quorate.restore.rebuild.StagedInputs;
 
 import org.jspecify.annotations.Nullable;
 
@@ -38,10 +40,10 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
-/// What a restore can draw from: the store, read just now, and what the cluster itself says while
-/// it lives.
+/// The inputs for planning a restore: the current contents of the backup store, and the revision of
+/// the source cluster if it is running.
 public final class RestoreSources implements SnapshotHistorySearch {
-    private static final Duration LOOK_DEADLINE = Duration.ofSeconds(2);
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
 
     private final BackupScope scope;
     private final RestorableCatalog holdings;
@@ -60,18 +62,18 @@ public final class RestoreSources implements SnapshotHistorySearch {
         this.live = live;
     }
 
-    /// For a person who waits.
-    public static RestoreSources of(
-            BackupScope scope, TrustedSigners trust, InstantSource clock, Terminal terminal)
+    static RestoreSources of(
+            BackupScope scope, TrustedSigners trust, InstantSource clock, ProgressListener progress)
             throws IOException, InterruptedException {
-        try (var _ = terminal.task("looking at the store and the cluster")) {
-            return of(scope, trust, clock);
+        scope.tellTrust(progress);
+        try (var _ = progress.task("Reading the backup store and the cluster")) {
+            return read(scope, trust, clock);
         }
     }
 
-    static RestoreSources of(BackupScope scope, TrustedSigners trust, InstantSource clock)
+    private static RestoreSources read(BackupScope scope, TrustedSigners trust, InstantSource clock)
             throws IOException, InterruptedException {
-        // Before the store is read: an archiver that runs gets farther meanwhile.
+        // Read before the backup store, because a running archiver advances it.
         var highest = scope.highest();
         var backups = scope.catalogue();
         Optional<VerifyingKey> key = trust.key(backups);
@@ -88,14 +90,14 @@ public final class RestoreSources implements SnapshotHistorySearch {
                 live);
     }
 
-    /// While the cluster lives there is always something on its way.
+    /// Ignores pending segments while the cluster has quorum, because there are always some.
     private static int waiting(BackupScope scope, Optional<LiveRevision> live) throws IOException {
         return scope.cluster().isEmpty() || live.filter(LiveRevision::certain).isPresent()
                 ? 0
                 : SpoolState.of(scope.cluster().get().state()).segments();
     }
 
-    /// A destroyed cluster, or one that another manager has, cannot be asked.
+    /// Queries the cluster's revision; empty if the cluster is not active or is managed elsewhere.
     private static Optional<LiveRevision> live(BackupScope scope, InstantSource clock)
             throws IOException, InterruptedException {
         if (scope.cluster().isEmpty() || scope.cluster().get().record().state() != State.ACTIVE) {
@@ -106,20 +108,20 @@ public final class RestoreSources implements SnapshotHistorySearch {
             for (var host : cluster.spec().hosts()) {
                 try {
                     var at = clock.instant();
-                    var said = changes.revision(Observer.endpoint(host), LOOK_DEADLINE);
-                    return Optional.of(new LiveRevision(said.revision(), true, at));
+                    var response = changes.revision(Observer.endpoint(host), PROBE_TIMEOUT);
+                    return Optional.of(new LiveRevision(response.revision(), true, at));
                 } catch (EtcdException unanswered) {
-                    // A spare, or a member that is down: another may answer.
+                    // The host is a spare or its member is down. Try the next one.
                 }
             }
         }
-        long seen = cluster.observe(LOOK_DEADLINE).revision();
+        long seen = cluster.observe(PROBE_TIMEOUT).revision();
         return seen > 0
                 ? Optional.of(new LiveRevision(seen, false, clock.instant()))
                 : Optional.empty();
     }
 
-    /// The highest revision that anybody can have seen, as far as it is known here.
+    /// Returns the highest known revision that clients may have seen.
     public long highestRevision() throws IOException {
         return Math.max(
                 Math.max(holdings.highestRevision(), live.map(LiveRevision::revision).orElse(0L)),
@@ -127,12 +129,13 @@ public final class RestoreSources implements SnapshotHistorySearch {
     }
 
     public RestorePointResolver chooser() {
-        return new RestorePointResolver(holdings, new LogSearch(this::read), this, live);
+        return new RestorePointResolver(holdings, new LogSearch(this::openLog), this, live);
     }
 
-    /// Who names a snapshot means that one: another has its keys, but not its users and roles.
+    /// Returns the source for a target. A named backup gets no fallback, because another backup may
+    /// have different users and roles.
     ///
-    /// @throws OperatorException when nobody vouches for anything in it
+    /// @throws OperatorException if no signing key is trusted
     public RestoreSource archive(RestoreTarget target) {
         return new RestoreSource(
                 scope.backups(),
@@ -143,7 +146,7 @@ public final class RestoreSources implements SnapshotHistorySearch {
                         : Optional.of(holdings));
     }
 
-    /// Made when it is first needed: a question creates nothing.
+    /// Creates the directory on first use, so that a query creates nothing.
     public ScratchDirectory scratch() throws IOException {
         if (scratch == null) {
             scratch = scope.scratch();
@@ -151,7 +154,16 @@ public final class RestoreSources implements SnapshotHistorySearch {
         return scratch;
     }
 
-    private LogCursor read(LineageId lineage, long after) throws IOException {
+    /// Downloads the inputs of a restore point. The caller closes them.
+    StagedInputs fetch(RestorePoint point, TransferListener listener)
+            throws IOException, InterruptedException {
+        var chain = point.route();
+        scope.backups().requireOpenable(chain.base().manifest());
+        scratch().require(chain.rawBytes());
+        return StagedInputs.fetch(archive(point.target()), chain, scratch(), listener);
+    }
+
+    private LogCursor openLog(LineageId lineage, long after) throws IOException {
         return log.orElseThrow().read(holdings.log(), lineage, after, scratch());
     }
 

@@ -1,7 +1,6 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.Text;
-import dev.quorate.cli.restore.DrillView;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -9,9 +8,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What to type when something is lost, for one cluster, in Markdown. Every command in it can be
-/// run as it stands.
-public final class Runbook {
+/// Renders the disaster recovery runbook of one cluster in Markdown. Every command can be run as
+/// printed.
+final class Runbook {
     private final RunbookFacts facts;
     private final RunbookCommands commands;
     private final String name;
@@ -23,55 +22,59 @@ public final class Runbook {
         this.name = facts.spec().name();
     }
 
-    public static List<String> lines(RunbookFacts facts) {
-        var book = new Runbook(facts);
-        book.head();
-        book.memberLost();
-        book.majorityLost();
-        book.dataDeleted();
-        book.managerLost();
-        book.everythingLost();
-        book.practice();
-        return List.copyOf(book.lines);
+    static List<String> lines(RunbookFacts facts) {
+        var runbook = new Runbook(facts);
+        runbook.head();
+        runbook.memberLost();
+        runbook.quorumLost();
+        runbook.dataDeleted();
+        runbook.managerLost();
+        runbook.everythingLost();
+        runbook.drills();
+        return List.copyOf(runbook.lines);
     }
 
     private void head() {
         var spec = facts.spec();
         text(
-                "# When something is lost: cluster " + name,
+                "# Disaster recovery runbook: " + name,
                 "",
-                "Written %s by Quorate %s. Write it again after each change: `%s`. Keep a copy where it can be read when this machine is gone."
+                "Generated %s by Quorate %s. Regenerate it after every change with `%s`, and store a copy on another machine."
                         .formatted(
                                 Text.time(facts.at()),
                                 facts.toolVersion(),
-                                commands.stored("dr runbook")),
+                                commands.withStore("dr runbook")),
                 "",
                 "| | |",
                 "|---|---|",
-                "| etcd | %s, %d voters; writes need %d of them |"
-                        .formatted(spec.version(), spec.members(), spec.members() / 2 + 1),
-                "| manager's home | `%s` |".formatted(facts.home()),
-                "| store | `%s`, folder `%s` |".formatted(store(), name),
-                "| backups are signed by | `%s` |".formatted(facts.fingerprint()),
-                "| newest backup | %s |".formatted(newest()),
-                "| can be brought back | %s |".formatted(reach()),
-                "| last drill | %s |".formatted(drill()));
+                "| etcd | %s, %s, quorum %d |"
+                        .formatted(
+                                spec.version(),
+                                Text.count(spec.members(), "voter"),
+                                spec.members() / 2 + 1),
+                "| State directory | `%s` |".formatted(facts.stateRoot()),
+                "| Backup store | `%s`, folder `%s` |".formatted(store(), name),
+                "| Signing key | `%s` |".formatted(facts.fingerprint()),
+                "| Latest backup | %s |".formatted(newest()),
+                "| Recovery window | %s |".formatted(window()),
+                "| Last drill | %s |".formatted(drill()));
         if (facts.encrypted()) {
             text(
-                    "| encrypted for | %s: `%s` stands for the file with the identity of one of them |"
+                    "| Encrypted for | %s. Replace `%s` below with the identity file of a recipient. |"
                             .formatted(
                                     String.join(", ", spec.backup().recipients()),
                                     RunbookCommands.IDENTITY));
         }
         if (!spec.backup().escrow().isEmpty()) {
-            text(
-                    "| the manager can be brought back by | %s |"
-                            .formatted(String.join(", ", spec.backup().escrow())));
+            text("| Escrow recipients | %s |".formatted(String.join(", ", spec.backup().escrow())));
         }
-        text("", "| host | address | clients | peers | data |", "|---|---|---|---|---|");
+        text(
+                "",
+                "| Host | Address | Client port | Peer port | Data directory |",
+                "|---|---|---|---|---|");
         spec.hosts().forEach(this::host);
-        text("", "First look, whatever it is:", "");
-        type(commands.cluster("cluster status"), commands.stored("backup list"));
+        text("", "In any incident, start with:", "");
+        shell(commands.cluster("cluster status"), commands.withStore("backup list"));
     }
 
     private void host(HostSpec host) {
@@ -86,12 +89,13 @@ public final class Runbook {
     }
 
     private String newest() {
-        if (facts.storeProblem().isPresent()) {
-            return "not known: " + cell(facts.storeProblem().get());
+        if (facts.backups().problem().isPresent()) {
+            return "unknown: " + cell(facts.backups().problem().get());
         }
-        return facts.newest()
+        return facts.backups()
+                .newest()
                 .map(backup ->
-                        "`%s`, revision %d, %s, %s ago when this was written"
+                        "`%s`, revision %d, verified: %s, %s old at generation time"
                                 .formatted(
                                         backup.id(),
                                         backup.manifest().revision(),
@@ -99,26 +103,28 @@ public final class Runbook {
                                         Text.age(
                                                 Duration.between(
                                                         backup.manifest().takenAt(), facts.at()))))
-                .orElse("**none**: `%s`".formatted(commands.stored("backup now")));
+                .orElse("**none**; run `%s`".formatted(commands.withStore("backup now")));
     }
 
-    private String reach() {
-        return facts.reach()
+    private String window() {
+        return facts.backups()
+                .window()
                 .map(range ->
-                        "revisions %d to %d, up to %s"
+                        "revisions %d to %d, until %s"
                                 .formatted(range.first(), range.last(), Text.time(range.until())))
-                .orElse("nothing that is known of");
+                .orElse("unknown");
     }
 
     private String drill() {
-        return facts.drill()
+        return facts.backups()
+                .lastDrill()
                 .map(last ->
-                        "%s, %s; a restore took %s"
+                        "%s, %s, took %s"
                                 .formatted(
                                         Text.time(last.at()),
                                         last.passed() ? "passed" : "**failed**",
-                                        new DrillView(last).phases()))
-                .orElse("**none**: how long a restore takes is a guess");
+                                        PhaseTimes.of(last.took()).text(true)))
+                .orElse("**none**; the recovery time has not been measured");
     }
 
     private static String cell(String text) {
@@ -129,70 +135,70 @@ public final class Runbook {
         var member = facts.members().getLast();
         text(
                 "",
-                "## A member is lost",
+                "## A member is down",
                 "",
-                "Writes go on while a majority is there, so there is no hurry; one more loss may stop them. A member whose data is there is started, one whose data is gone is replaced. The names are %s; `%s` stands for the one that is lost."
+                "The cluster accepts writes as long as it has quorum, but another failure may stop it. The members are %s. Replace `%s` below with the failed member. If its data is intact, start it:"
                         .formatted(String.join(", ", facts.members()), member),
                 "");
-        type(
+        shell(
                 commands.cluster("member list"),
                 commands.cluster("member start " + member) + " --yes");
-        text("", "Its data is gone, or it does not come up:", "");
-        type(commands.cluster("member replace " + member) + " --yes");
-        text("", "Nothing is lost: the new member gets everything from the others.");
+        text("", "If its data is lost or it does not start, replace it:", "");
+        shell(commands.cluster("member replace " + member) + " --yes");
+        text("", "No data is lost: the new member copies everything from the others.");
     }
 
-    private void majorityLost() {
+    private void quorumLost() {
         text(
                 "",
-                "## A majority is lost",
+                "## Quorum is lost",
                 "",
-                "Nothing can be written. If the data of a majority is still there, to start those"
-                        + " members loses nothing, so try that first:",
+                "The cluster cannot accept writes. If a majority of the members still have their"
+                        + " data, starting them loses nothing. Try that first:",
                 "");
-        type(commands.cluster("member start") + " --yes");
+        shell(commands.cluster("member start") + " --yes");
         text(
                 "",
-                "If it is not: the newest revision that is kept, as a new cluster beside the old"
-                        + " one. The plan says how old it is, what is lost and how long it takes.",
+                "Otherwise, restore the latest point into a new cluster. The plan shows the restore"
+                        + " point, the data loss and the expected duration.",
                 "");
         int members = commands.members();
-        type(commands.restore("plan", "--latest", commands.successor(), members));
-        type(
+        shell(commands.restore("plan", "--latest", commands.successor(), members));
+        shell(
                 commands.restore("run", "--latest", commands.successor(), members),
                 "quorate cluster status -c " + commands.successor());
-        text("", "Clients need its addresses and certificates:", "");
-        type("quorate cluster env -c " + commands.successor());
+        text("", "Give the clients the new endpoints and certificates:", "");
+        shell("quorate cluster env -c " + commands.successor());
         text(
                 "",
-                "End the old cluster only when nobody needs it. Its data is set aside, not deleted;"
-                        + " you are asked for its name once more:",
+                "Destroy the old cluster only when it is no longer needed. The command asks for"
+                        + " confirmation, and quarantines the data instead of deleting it:",
                 "");
-        type("quorate cluster destroy " + name);
+        shell("quorate cluster destroy " + name);
     }
 
     private void dataDeleted() {
-        long revision = facts.reach().map(range -> range.last()).orElse(1L);
+        long revision = facts.backups().window().map(range -> range.last()).orElse(1L);
         text(
                 "",
-                "## Data was deleted, or overwritten",
+                "## Data was deleted or overwritten",
                 "",
-                "Find it; the notes say which revision was the last before:",
+                "Find the change. The output shows the last revision before it:",
                 "");
-        type(
-                commands.opened("backup find --deleted '' --since now-1d"),
-                commands.opened("backup log --prefix '' --since now-15m"));
+        shell(
+                commands.withIdentity("backup find --deleted '' --since now-1d"),
+                commands.withIdentity("backup log --prefix '' --since now-15m"));
         text(
                 "",
-                "Only those keys, back into the living cluster. `%d` stands for the revision that was found, `''` for the prefix of the keys; without `--dry-run` it asks and writes, and keys that are there with another value need `--on-conflict`:"
+                "To restore only the affected keys into the running cluster, replace `%d` with that revision and `''` with the key prefix. Check the plan, then run the command without `--dry-run`. To replace keys that have a different value, use `--on-conflict overwrite`:"
                         .formatted(revision),
                 "");
-        type(
-                commands.opened(
+        shell(
+                commands.withIdentity(
                         "restore keys --prefix '' --to-revision %d --into %s --on-conflict skip --dry-run"
                                 .formatted(revision, name)));
-        text("", "All of it as it was then, beside the living cluster:", "");
-        type(commands.restore("run", "--to-revision " + revision, commands.beside("-before"), 1));
+        text("", "To restore the whole keyspace into a separate cluster:", "");
+        shell(commands.restore("run", "--to-revision " + revision, commands.beside("-before"), 1));
     }
 
     private void managerLost() {
@@ -200,30 +206,31 @@ public final class Runbook {
                 "",
                 "## The manager is lost",
                 "",
-                "The members go on, and clients that are connected notice nothing. New connections are refused, since members read their certificates in `%s` for each; and the right to manage this cluster is gone with it: its certificate authorities, its signing key, its journal. So bring it back soon, and to the same place. With a copy of that directory, put it there, owned by the same user; all goes on:"
-                        .formatted(facts.home()),
+                "The members continue to run, and existing connections are not affected. New connections fail, because members read their certificates from `%s` for each connection. That directory also holds the CAs, the signing key and the journal, which are required to manage the cluster.\n\nRestore the directory promptly. If you have a copy, put it at the same path with the same owner, then check:"
+                        .formatted(facts.stateRoot()),
                 "");
-        goesOn();
+        checkManager();
         if (!facts.spec().backup().escrow().isEmpty()) {
             escrow();
         }
         text(
                 "",
-                "Without either, the store is enough to make a cluster anew, on any machine that"
-                        + " has Quorate. There the signer is not known, so it is named:",
+                "If the state directory cannot be recovered, restore into a new cluster from the"
+                    + " backup store, on any machine with Quorate. `--trust` identifies the signing"
+                    + " key:",
                 "");
-        type(commands.stranger());
-        inTheHome();
+        shell(commands.elsewhere());
+        localStoreWarning();
     }
 
-    private void goesOn() {
-        type(commands.cluster("cluster status"), "quorate ops list");
+    private void checkManager() {
+        shell(commands.cluster("cluster status"), "quorate ops list");
     }
 
     private void escrow() {
         text(
                 "",
-                "Without a copy, `%s/%s/escrow.age` has all of it, for whoever has the identity `recovery.txt` of one of %s. Fetch it with any tool of the store. Whoever may write to the store could have put another there, so this unpacks it only if the signing key in it is the one above; then all goes on:"
+                "If you have no copy, use the escrow file `%s/%s/escrow.age`. Download it with any client for the backup store. You also need `recovery.txt`, the identity of one of these recipients: %s. Anyone with write access to the store could replace the file, so this script unpacks it only if its signing key matches the fingerprint above:"
                         .formatted(
                                 store(), name, String.join(", ", facts.spec().backup().escrow())),
                 "",
@@ -231,12 +238,12 @@ public final class Runbook {
                 "age -d -i recovery.txt escrow.age | tar xO pki/signer/key.pem |",
                 "    openssl pkey -pubout -outform DER | openssl dgst -sha256 -binary | base64 |",
                 "    grep -F '%s' &&".formatted(facts.fingerprint().replaceFirst("^SHA256:", "")),
-                "mkdir -p -m 700 %s/clusters/%s &&".formatted(facts.home(), name),
+                "mkdir -p -m 700 %s/clusters/%s &&".formatted(facts.stateRoot(), name),
                 "age -d -i recovery.txt escrow.age | tar x -C %s/clusters/%s"
-                        .formatted(facts.home(), name),
+                        .formatted(facts.stateRoot(), name),
                 "```",
                 "");
-        goesOn();
+        checkManager();
     }
 
     private void everythingLost() {
@@ -244,19 +251,20 @@ public final class Runbook {
                 "",
                 "## Everything is lost",
                 "",
-                "What is needed: Quorate %s or newer, %s, and this page, for the fingerprint. On a new machine:"
+                "You need Quorate %s or later, %s, and the signing key fingerprint from this page. On a new machine, run:"
                         .formatted(facts.toolVersion(), String.join(", ", needed())),
                 "");
-        type(commands.stranger());
-        inTheHome();
+        shell(commands.elsewhere());
+        localStoreWarning();
     }
 
     private List<String> needed() {
         var needed = new ArrayList<String>();
         needed.add("access to `%s`".formatted(store()));
-        if (facts.store().orElse(null) instanceof StoreAddress.S3) {
+        if (facts.backups().store().orElse(null) instanceof StoreAddress.S3) {
             needed.add(
-                    "its keys in `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY` or in a profile");
+                    "its credentials in `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY` or in a"
+                            + " profile");
         }
         if (facts.encrypted()) {
             needed.add(
@@ -265,45 +273,45 @@ public final class Runbook {
         return needed;
     }
 
-    /// What a person had better know before.
-    private void inTheHome() {
-        if (facts.store().orElse(null) instanceof StoreAddress.Directory(var path)) {
+    /// Warns if the backups would be lost together with this machine.
+    private void localStoreWarning() {
+        if (facts.backups().store().orElse(null) instanceof StoreAddress.Directory(var path)) {
             text(
                     "",
-                    path.startsWith(facts.home())
-                            ? "**The store is a directory of the manager's home: whatever loses the"
-                                  + " home loses the backups with it.** Copy it elsewhere, or name"
-                                  + " another store in the specification."
-                            : "The store is a directory of this machine. Where it is no mount of"
-                                    + " another one, copy it elsewhere: with this machine it is"
-                                    + " lost.");
+                    path.startsWith(facts.stateRoot())
+                            ? "**The backup store is inside the state directory, so losing that"
+                                    + " directory also loses the backups.** Copy the backups"
+                                    + " elsewhere, or set another store in the spec."
+                            : "The backup store is a directory on this machine. Unless it is a"
+                                  + " network mount, copy it elsewhere, or it will be lost with the"
+                                  + " machine.");
         }
     }
 
     private String store() {
-        return facts.store().map(StoreAddress::toString).orElse("not known");
+        return facts.backups().store().map(StoreAddress::toString).orElse("unknown");
     }
 
-    private void practice() {
+    private void drills() {
         text(
                 "",
-                "## Practice",
+                "## Test the restore",
                 "",
-                "A drill restores into a scratch cluster, compares every key and removes it again;"
-                        + " the times above are those of the last one.",
+                "A drill restores into a scratch cluster, compares every key and removes the"
+                        + " cluster. It also measures the recovery time shown above.",
                 "");
-        type(commands.opened("dr drill"), commands.stored("dr status"));
+        shell(commands.withIdentity("dr drill"), commands.withStore("dr status"));
     }
 
     private void text(String... more) {
         lines.addAll(List.of(more));
     }
 
-    private void type(String... commands) {
-        type(List.of(commands));
+    private void shell(String... commands) {
+        shell(List.of(commands));
     }
 
-    private void type(List<String> commands) {
+    private void shell(List<String> commands) {
         lines.add("```sh");
         lines.addAll(commands);
         lines.add("```");

@@ -8,59 +8,61 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// What a runbook has one type. Where backups are encrypted, [#IDENTITY] stands for the file with
-/// the key.
+/// Builds the commands of a runbook. For encrypted backups, [#IDENTITY] is a placeholder for the
+/// identity file.
 record RunbookCommands(RunbookFacts facts) {
     static final String IDENTITY = "identity.txt";
 
-    /// On a member or the cluster itself: `quorate NOUN VERB ... -c NAME`.
+    /// Builds `quorate NOUN VERB ... -c NAME`.
     String cluster(String command) {
         return "quorate %s -c %s".formatted(command, name());
     }
 
-    /// One that reads what the store has, but none of its content.
-    String stored(String command) {
-        return line(cluster(command), List.of(facts.typed()));
+    /// Builds a command that reads the backup store but no keys or values.
+    String withStore(String command) {
+        return line(cluster(command), List.of(facts.storeArguments()));
     }
 
-    /// One that reads keys and values.
-    String opened(String command) {
-        return line(cluster(command), List.of(facts.typed(), identity()));
+    /// Builds a command that reads keys and values.
+    String withIdentity(String command) {
+        return line(cluster(command), List.of(facts.storeArguments(), identity()));
     }
 
-    /// A restore by the manager that knows the cluster.
+    /// Builds a restore command for the manager that knows the cluster.
     String restore(String verb, String target, String as, int members) {
         return line(
-                restored(verb, target, as, members), List.of(facts.typed(), identity(), yes(verb)));
+                restored(verb, target, as, members),
+                List.of(facts.storeArguments(), identity(), yes(verb)));
     }
 
-    /// What a manager types that has never seen the cluster.
-    List<String> stranger() {
-        var store = facts.store().map(ClusterStore::arguments).orElse(facts.typed());
+    /// Builds the commands to restore on a machine that does not know the cluster.
+    List<String> elsewhere() {
+        var store =
+                facts.backups().store().map(ClusterStore::arguments).orElse(facts.storeArguments());
         var trust = List.of("--trust", facts.fingerprint());
         return List.of(
                 line(cluster("backup list"), List.of(store)),
-                stranger("plan", store, trust),
-                stranger("run", store, trust));
+                elsewhere("plan", store, trust),
+                elsewhere("run", store, trust));
     }
 
-    private String stranger(String verb, List<String> store, List<String> trust) {
+    private String elsewhere(String verb, List<String> store, List<String> trust) {
         return line(
                 restored(verb, "--latest", successor(), members()),
                 List.of(store, trust, identity(), yes(verb)));
     }
 
-    /// The cluster that comes after this one.
+    /// Returns the name of the replacement cluster.
     String successor() {
         return beside("-new");
     }
 
-    /// A cluster that is restored while this one is still there.
+    /// Returns a valid name for a cluster that is restored next to this one.
     String beside(String ending) {
         return DnsLabel.beside(name(), ending);
     }
 
-    /// How many members the successor has.
+    /// Returns the size of the replacement cluster.
     int members() {
         return facts.spec().membersAnew();
     }
@@ -82,7 +84,7 @@ record RunbookCommands(RunbookFacts facts) {
         return facts.spec().name();
     }
 
-    /// @param begin as it is; the words behind it are quoted where a shell needs it
+    /// Appends shell-quoted arguments to a command.
     private static String line(String begin, List<List<String>> words) {
         return Stream.concat(
                         Stream.of(begin),

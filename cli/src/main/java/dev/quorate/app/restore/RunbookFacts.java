@@ -2,7 +2,7 @@ package dev.quorate.app.restore;
 
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.DrillRecord;
-import dev.quorate.backup.log.RecoveryWindow.Range;
+import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -11,36 +11,32 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// What a runbook says of its cluster.
+/// The facts about a cluster that its runbook contains.
 ///
-/// @param members by name, as the cluster or its specification has them
-/// @param store its address; empty when it is not known
-/// @param typed options of the store that the specification does not name, for every command
-/// @param fingerprint of the key that signs its backups
-/// @param newest the backup that may be chosen unasked
-/// @param reach the revisions that can be brought back, of the newest lineage
-/// @param drill the last one
-/// @param storeProblem why the store could not be read; empty when it could
-/// @param toolVersion of this Quorate
-public record RunbookFacts(
+/// @param members the member names
+/// @param storeArguments options for every command, if the backup store is not the one in the spec
+/// @param fingerprint identifies the key that signs the backups
+record RunbookFacts(
         ClusterSpec spec,
         List<String> members,
-        Path home,
-        Optional<StoreAddress> store,
-        List<String> typed,
+        Path stateRoot,
+        List<String> storeArguments,
         String fingerprint,
-        Optional<Backup> newest,
-        Optional<Range> reach,
-        Optional<DrillRecord> drill,
-        Optional<String> storeProblem,
+        Backups backups,
         String toolVersion,
         Instant at) {
-    public RunbookFacts {
-        members = List.copyOf(members);
-        typed = List.copyOf(typed);
-    }
+    /// The state of the backup store.
+    ///
+    /// @param newest the newest usable backup
+    /// @param window the recovery window of the most recent lineage
+    /// @param problem the error if the backup store was unreachable
+    record Backups(
+            Optional<StoreAddress> store,
+            Optional<Backup> newest,
+            Optional<RecoveryWindow.Range> window,
+            Optional<DrillRecord> lastDrill,
+            Optional<String> problem) {}
 
-    /// Whether what is stored can only be read with an identity.
     boolean encrypted() {
         return !spec.backup().recipients().isEmpty();
     }

@@ -206,9 +206,9 @@ public final class DemoCommand extends BaseCommand {
         terminal.note(
                 "  proven: revision %d of the source is back with %s in it, %d keys"
                         .formatted(
-                                restored.get("proof").get("revision").asLong(),
+                                restored.get("verification").get("revision").asLong(),
                                 NEEDED,
-                                restored.get("proof").get("keys").asLong()));
+                                restored.get("verification").get("keys").asLong()));
         stage.type("cluster", "destroy", "demo-before", "--confirm", "demo-before");
     }
 
@@ -260,9 +260,12 @@ public final class DemoCommand extends BaseCommand {
         terminal.note(
                 "  proven: %d keys at revision %d, hash %s on all members"
                         .formatted(
-                                restored.get("proof").get("keys").asLong(),
+                                restored.get("verification").get("keys").asLong(),
                                 restored.get("revision").asLong(),
-                                restored.get("proof").get("served").get("hashKv").asString()));
+                                restored.get("verification")
+                                        .get("served")
+                                        .get("hashKv")
+                                        .asString()));
         try (var cluster = open(stage, "demo-restored")) {
             var found = count(cluster, kept);
             terminal.note(

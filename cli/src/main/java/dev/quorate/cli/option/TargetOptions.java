@@ -14,29 +14,30 @@ import java.time.ZoneId;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// Which moment is meant: one of these.
+/// The mutually exclusive options that select a restore target.
 public final class TargetOptions {
     private static final Pattern REVISION =
             Pattern.compile("(?:([0-9a-f]{16}-[0-9a-z]{1,32})@)?([0-9]+)");
 
     @Option(
             names = "--latest",
-            description = "The newest revision that is archived, else the newest backup.")
+            description =
+                    "The latest restorable point: the end of the archive, or the newest backup.")
     private boolean latest;
 
     @Option(
             names = "--to-revision",
             paramLabel = "R",
             description =
-                    "The store as it was right after revision R; LINEAGE@R where several lineages"
-                            + " have one of that number.")
+                    "The state after revision R. Use LINEAGE@R if several lineages have that"
+                            + " revision.")
     private @Nullable String revision;
 
     @Option(
             names = "--to-time",
             paramLabel = "TIME",
             description =
-                    "The store as it was then. The time names its zone: 2026-01-02T03:04:05Z,"
+                    "The state at this time, which must include a time zone: 2026-01-02T03:04:05Z,"
                             + " ...+01:00, '2026-01-02 03:04 Europe/Berlin', or now-15m.")
     private @Nullable String time;
 
@@ -45,30 +46,24 @@ public final class TargetOptions {
             paramLabel = "KEY",
             converter = KeyBytes.Option.class,
             description =
-                    "The store as it was right before this key was deleted last; \\xNN is a byte.")
+                    "The state just before the last deletion of this key. Write binary bytes as"
+                            + " \\xNN.")
     private @Nullable KeyBytes deletedKey;
 
     @Option(
             names = "--to-snapshot",
             paramLabel = "ID",
-            description = "This backup: its id, or the beginning of it.")
+            description = "The backup with this ID or ID prefix.")
     private @Nullable String snapshot;
 
     public boolean beforeDelete() {
         return deletedKey != null;
     }
 
-    public void check(CommandLine commandLine) {
-        if (deletedKey != null && deletedKey.bytes().length == 0) {
-            throw new ParameterException(commandLine, "--before-delete: no key is empty");
-        }
-        if (revision != null) {
-            revision(revision, commandLine);
-        }
-    }
-
-    /// @param deletedBefore only deletions up to then count
-    /// @param now for times that are so long ago
+    /// Validates the options and returns the target.
+    ///
+    /// @param deletedBefore ignores deletions after this time
+    /// @param now the base for relative times
     public RestoreTarget target(
             Optional<String> deletedBefore, Instant now, CommandLine commandLine) {
         if (revision != null) {
@@ -78,6 +73,10 @@ public final class TargetOptions {
             return timed("--to-time", time, now, commandLine);
         }
         if (deletedKey != null) {
+            if (deletedKey.bytes().length == 0) {
+                throw new ParameterException(
+                        commandLine, "--before-delete: the key must not be empty");
+            }
             return new RestoreTarget.BeforeDelete(
                     deletedKey.bytes(),
                     deletedBefore.map(text -> timed("--deleted-before", text, now, commandLine)));
@@ -92,7 +91,8 @@ public final class TargetOptions {
         if (!form.matches()) {
             throw new ParameterException(
                     commandLine,
-                    "--to-revision: '%s' is no revision: write R, or LINEAGE@R".formatted(text));
+                    "--to-revision: invalid revision '%s': expected R or LINEAGE@R"
+                            .formatted(text));
         }
         try {
             long number = Long.parseLong(form.group(2));
@@ -102,9 +102,9 @@ public final class TargetOptions {
             }
         } catch (NumberFormatException tooLarge) {
             throw new ParameterException(
-                    commandLine, "--to-revision: no revision is that high: " + text, tooLarge);
+                    commandLine, "--to-revision: revision is too large: " + text, tooLarge);
         }
-        throw new ParameterException(commandLine, "--to-revision: revisions begin at 1");
+        throw new ParameterException(commandLine, "--to-revision: the revision must be at least 1");
     }
 
     private static RestoreTarget.Time timed(

@@ -4,10 +4,11 @@ import dev.quorate.cli.command.CommandGroup;
 
 import picocli.CommandLine.Command;
 
+/// Groups the disaster recovery commands.
 @Command(
         name = "dr",
-        description = "Prepare for the worst, and know how long it takes.",
+        description = "Run restore drills and generate disaster recovery runbooks",
         footerHeading = "%nExample:%n",
-        footer = "  quorate dr drill -c dev",
+        footer = "  quorate dr drill -c prod",
         mixinStandardHelpOptions = true)
 public final class DrCommand extends CommandGroup {}

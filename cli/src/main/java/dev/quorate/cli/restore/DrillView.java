@@ -1,67 +1,75 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.Text;
-import dev.quorate.backup.catalog.DrillRecord;
-import dev.quorate.cli.output.Document;
+import dev.quorate.app.restore.DrillResult;
+import dev.quorate.cli.output.Table;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What is said of a drill.
-public record DrillView(DrillRecord drill) {
-    List<String> lines() {
+/// Formats drill results as text.
+final class DrillView {
+    private DrillView() {}
+
+    static List<String> lines(DrillResult drill) {
         var lines = new ArrayList<String>();
         lines.add(
                 drill.passed()
-                        ? "passed: revision %d served by etcd %s, %s keys read back, all equal%s"
+                        ? "Drill passed: restored revision %d on etcd %s and verified %s"
                                 .formatted(
                                         drill.revision(),
                                         drill.etcdVersion(),
-                                        Text.number(drill.keys()),
-                                        drill.hashKv() == 0
-                                                ? ""
-                                                : ", hash %d on all members"
-                                                        .formatted(drill.hashKv()))
-                        : "FAILED: " + Text.printable(drill.problem().orElseThrow()));
-        lines.add("recovery time " + phases());
-        if (!drill.compared().isZero()) {
+                                        Text.count(drill.keys(), "key"))
+                        : "Drill FAILED: " + Text.printable(drill.problem().orElseThrow()));
+        lines.add(recoveryTime(drill));
+        if (!drill.seconds().compare().isZero()) {
             lines.add(
-                    "compared in %s; the scratch cluster is removed"
-                            .formatted(Text.seconds(drill.compared())));
+                    "Keys compared in %s. The scratch cluster was removed."
+                            .formatted(Text.duration(drill.seconds().compare())));
         }
         return lines;
     }
 
-    public String phases() {
-        var took = drill.took();
-        return "%s = fetch %s + rebuild %s + place %s + start %s + prove %s"
-                .formatted(
-                        Text.seconds(took.total()),
-                        Text.seconds(took.fetch()),
-                        Text.seconds(took.rebuild()),
-                        Text.seconds(took.place()),
-                        Text.seconds(took.start()),
-                        Text.seconds(took.prove()));
+    /// Formats a history that is not empty.
+    static List<String> lines(DrillResult.History history) {
+        var last = history.items().getFirst();
+        var age = Text.age(Duration.ofSeconds(history.lastAgeSeconds().orElseThrow()));
+        var table =
+                new Table(
+                        "STARTED",
+                        "RESULT",
+                        "DURATION",
+                        "REVISION",
+                        "KEYS",
+                        "MEMBERS",
+                        "BACKUP",
+                        "TARGET");
+        for (var drill : history.items()) {
+            table.row(
+                    Text.time(drill.at()),
+                    drill.passed() ? "passed" : "failed",
+                    Text.duration(drill.seconds().phases().total()),
+                    Long.toString(drill.revision()),
+                    Text.number(drill.keys()),
+                    Integer.toString(drill.members()),
+                    drill.base(),
+                    drill.target());
+        }
+        var lines = new ArrayList<String>();
+        lines.add(
+                last.passed()
+                        ? "Last drill passed %s ago".formatted(age)
+                        : "Last drill FAILED %s ago: %s"
+                                .formatted(age, Text.printable(last.problem().orElseThrow())));
+        lines.add(recoveryTime(last));
+        lines.add("");
+        lines.addAll(table.lines());
+        return lines;
     }
 
-    Document document() {
-        return new Document()
-                .with("cluster", drill.cluster())
-                .with("at", drill.at().toString())
-                .with("passed", drill.passed())
-                .with("problem", drill.problem().orElse(null))
-                .with("target", drill.target())
-                .with("base", drill.base().toString())
-                .with("lineage", drill.lineage().text())
-                .with("revision", drill.revision())
-                .with("etcdVersion", drill.etcdVersion())
-                .with("members", drill.members())
-                .with("keys", drill.keys())
-                .with("hashKv", drill.hashKv())
-                .with("storedBytes", drill.storedBytes())
-                .with(
-                        "seconds",
-                        RestoreView.seconds(drill.took())
-                                .with("compare", RestoreView.seconds(drill.compared())));
+    private static String recoveryTime(DrillResult drill) {
+        return (drill.passed() ? "Recovery time: " : "Elapsed time: ")
+                + drill.seconds().phases().text(true);
     }
 }

@@ -1,92 +1,139 @@
 package dev.quorate.cli.restore;
 
-import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.cli.output.Document;
-import dev.quorate.restore.keys.KeyDiff;
-import dev.quorate.restore.keys.KeyRestorer;
-import dev.quorate.restore.keys.OnConflict;
+import dev.quorate.app.restore.KeyItem;
+import dev.quorate.app.restore.KeyRestoreResult;
+import dev.quorate.app.restore.KeyRestoreService;
+import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.cli.command.Terminal;
+import dev.quorate.cli.output.Format;
+import dev.quorate.restore.keys.BackupKey;
+import dev.quorate.restore.keys.BackupKeys;
+import dev.quorate.restore.plan.RestorePoint;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
-/// What is said of keys that go back into a cluster.
-///
-/// @param again what to type to do the same once more
-record KeyRestoreView(String cluster, OnConflict policy, String again) {
-    List<String> plan(KeyDiff survey) {
-        var lines = new ArrayList<String>();
-        lines.add(
-                "Into     %s: of %s keys %s are missing there, %s are there as they were, %s have another value"
+/// Prints backed-up keys, and the plan and result of restoring them.
+record KeyRestoreView(Terminal terminal, Format format) {
+    private static final int VALUE_LENGTH_MAX = 120;
+
+    void point(RestorePoint point) {
+        point.explanation().forEach(terminal::note);
+        terminal.note(
+                "Keys as of revision %d%s"
                         .formatted(
-                                cluster,
-                                Text.number(survey.keys()),
-                                Text.number(survey.absent()),
-                                Text.number(survey.same()),
-                                Text.number(survey.different().size())));
-        lines.add("Writes   " + Text.number(survey.writes(policy)) + " keys");
-        if (survey.leased() > 0) {
-            lines.add(
-                    "Note     %s of them hung on leases: they come back without, and stay until somebody deletes them."
-                            .formatted(Text.number(survey.leased())));
-        }
-        if (survey.sealed() > 0) {
-            lines.add(
-                    "Note     %s values are encrypted by Kubernetes: its API servers need the key of that time."
-                            .formatted(Text.number(survey.sealed())));
-        }
-        if (survey.writes(policy) > 0) {
-            lines.add("Note     They get new revisions; watchers see them as changes of now.");
-        }
-        return lines;
+                                point.revision(),
+                                point.moment()
+                                        .map(time ->
+                                                ", archived " + Text.exactTime(time.notAfter()))
+                                        .orElse("")));
     }
 
-    OperatorException conflict(KeyDiff survey) {
-        var some = survey.different().examples();
-        return new OperatorException(
-                Failure.REFUSED,
-                ErrorCode.KEYS_CONFLICT,
-                "%s keys are in %s with another value: %s%s"
+    /// Prints the keys while they are read.
+    void keys(BackupKeys keys, boolean values) throws IOException, InterruptedException {
+        if (format.document()) {
+            var items = terminal.items(format);
+            keys.forEach(key -> items.item(KeyItem.of(key)));
+            items.end(Map.of());
+            return;
+        }
+        var headings = new ArrayList<>(List.of("REVISION", "VERSION", "SIZE", "LEASE", "KEY"));
+        if (values) {
+            headings.add("VALUE");
+        }
+        var rows = terminal.rows(headings.toArray(String[]::new));
+        long[] count = {0};
+        keys.forEach(key -> {
+            rows.row(cells(key, values));
+            count[0]++;
+        });
+        if (count[0] == 0) {
+            terminal.data("No keys found.");
+        } else {
+            rows.end();
+            terminal.note(Text.count(count[0], "key"));
+        }
+    }
+
+    private static String[] cells(BackupKey key, boolean values) {
+        var cells =
+                new ArrayList<>(
+                        List.of(
+                                Long.toString(key.modRevision()),
+                                Long.toString(key.version()),
+                                Text.size(key.value().length),
+                                key.lease() == 0 ? "" : "%016x".formatted(key.lease()),
+                                KeyText.of(key.key())));
+        if (values) {
+            cells.add(Text.shortened(KeyText.of(key.value()), VALUE_LENGTH_MAX));
+        }
+        return cells.toArray(String[]::new);
+    }
+
+    void export(KeyRestoreService.Export export) {
+        terminal.print(
+                export,
+                format,
+                _ ->
+                        terminal.data(
+                                "Wrote %s to %s"
+                                        .formatted(
+                                                Text.count(export.keys(), "key"), export.file())));
+    }
+
+    void plan(KeyRestoreService.Plan plan) {
+        var diff = plan.diff();
+        field("Cluster", plan.cluster());
+        field(
+                "Keys",
+                "%d to create, %d unchanged, %s"
                         .formatted(
-                                Text.number(survey.different().size()),
-                                cluster,
-                                String.join(", ", some),
-                                survey.different().size() > some.size() ? ", ..." : ""),
-                "Nothing was written.",
-                "say what becomes of them: --on-conflict skip leaves them, --on-conflict overwrite"
-                        + " replaces them");
+                                diff.absent(),
+                                diff.same(),
+                                Text.count(diff.different().size(), "conflict")));
+        field("Writes", Text.count(plan.writes(), "key"));
+        if (diff.leased() > 0) {
+            field(
+                    "Note",
+                    "%s had a lease. Keys are restored without leases and do not expire."
+                            .formatted(Text.count(diff.leased(), "key")));
+        }
+        if (diff.sealed() > 0) {
+            field(
+                    "Note",
+                    "%s encrypted by Kubernetes. The API servers need the original encryption key."
+                            .formatted(Text.count(diff.sealed(), "value is", "values are")));
+        }
+        if (plan.writes() > 0) {
+            field("Note", "Restored keys get new revisions, and watchers see them as new changes.");
+        }
     }
 
-    List<String> lines(KeyRestorer.Outcome outcome) {
-        var lines = new ArrayList<String>();
-        lines.add(
-                outcome.written() == 0
-                        ? "Nothing was written."
-                        : "%s keys written into %s"
-                                .formatted(Text.number(outcome.written()), cluster));
-        if (outcome.skipped() > 0) {
-            lines.add("%s were left as they are".formatted(Text.number(outcome.skipped())));
+    void result(KeyRestoreService.Plan plan, KeyRestoreResult result) {
+        if (format.document()) {
+            terminal.data(result, format);
+            return;
         }
-        if (outcome.changed() > 0) {
-            lines.add(
-                    "%s were changed by somebody else meanwhile and left as they are; to see them: %s"
-                            .formatted(Text.number(outcome.changed()), again));
+        terminal.data(
+                result.written() == 0
+                        ? "Nothing was changed."
+                        : "Restored %s into cluster \"%s\""
+                                .formatted(Text.count(result.written(), "key"), result.cluster()));
+        if (result.skipped() > 0) {
+            terminal.data("Skipped " + Text.count(result.skipped(), "conflicting key"));
         }
-        return lines;
+        if (result.changedMeanwhile() > 0) {
+            terminal.data(
+                    "Skipped %s that another client changed during the restore"
+                            .formatted(Text.count(result.changedMeanwhile(), "key")));
+            terminal.note("next:  %s --dry-run".formatted(plan.command()));
+        }
     }
 
-    Document document(KeyDiff survey, KeyRestorer.Outcome outcome) {
-        return new Document()
-                .with("cluster", cluster)
-                .with("keys", survey.keys())
-                .with("missing", survey.absent())
-                .with("same", survey.same())
-                .with("different", survey.different().size())
-                .with("leased", survey.leased())
-                .with("written", outcome.written())
-                .with("skipped", outcome.skipped())
-                .with("changedMeanwhile", outcome.changed());
+    private void field(String label, String text) {
+        terminal.note(RestoreView.field(label, text));
     }
 }

@@ -4,10 +4,11 @@ import dev.quorate.cli.command.CommandGroup;
 
 import picocli.CommandLine.Command;
 
+/// Groups the restore commands.
 @Command(
         name = "restore",
-        description = "Bring any kept moment back as a new cluster, or as a file.",
+        description = "Restore a backup or a point in time",
         footerHeading = "%nExample:%n",
-        footer = "  quorate restore plan -c dev --latest --as dev2 --local 3",
+        footer = "  quorate restore plan -c prod --latest --as prod-new --local 3",
         mixinStandardHelpOptions = true)
 public final class RestoreCommand extends CommandGroup {}

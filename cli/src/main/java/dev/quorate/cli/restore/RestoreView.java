@@ -1,296 +1,174 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.Text;
-import dev.quorate.backup.catalog.DrillRecord.Phases;
-import dev.quorate.backup.format.LineageId;
-import dev.quorate.cli.output.Document;
-import dev.quorate.restore.RestorePlan;
-import dev.quorate.restore.RestoreRates.Estimate;
-import dev.quorate.restore.plan.NearestPoint;
-import dev.quorate.restore.plan.Resolution;
-import dev.quorate.restore.plan.RestorePoint;
-import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.plan.RevisionTime;
-import dev.quorate.restore.rebuild.ContentSummary;
+import dev.quorate.app.restore.InspectionSkipped;
+import dev.quorate.app.restore.RestoreContents;
+import dev.quorate.app.restore.RestorePreview;
+import dev.quorate.app.restore.RestoreRequest;
+import dev.quorate.app.restore.RestoreResult;
 import dev.quorate.restore.rebuild.KubernetesEncryptionKey;
 
-import org.jspecify.annotations.Nullable;
-
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// What `restore plan` prints.
-public final class RestoreView {
+/// Formats restore plans and results as text.
+final class RestoreView {
     private RestoreView() {}
 
-    /// @param inside what is in it, or why nobody looked; empty where the restore itself will tell
-    /// @param asked for this plan
-    static List<String> lines(
-            RestorePlan plan,
-            Estimate estimate,
-            Optional<String> inside,
-            String destination,
-            RestoreOptions asked) {
-        var choice = plan.choice();
-        var route = choice.route();
-        var manifest = route.base().manifest();
+    static List<String> plan(RestorePreview.Reachable preview) {
+        var point = preview.plan().choice();
+        var base = preview.base();
         var lines = new ArrayList<String>();
+        lines.add(field("Target", target(preview.target(), point.revision())));
+        preview.explanation().forEach(text -> lines.add(field("", text)));
         lines.add(
-                "Target   %s   revision %d%s"
-                        .formatted(
-                                Text.printable(choice.target().requested()),
-                                choice.revision(),
-                                choice.moment()
-                                        .map(moment ->
-                                                "   received " + Text.time(moment.notAfter()))
-                                        .orElse("")));
-        choice.explanation().forEach(text -> lines.add("         " + Text.printable(text)));
-        lines.add(
-                "Base     %s   revision %d   taken %s   %s"
-                        .formatted(
-                                manifest.id(),
-                                manifest.revision(),
-                                Text.time(manifest.takenAt()),
-                                route.base().level().text()));
-        if (!route.segments().isEmpty()) {
+                field(
+                        "Backup",
+                        "%s (revision %d, taken %s, verified: %s)"
+                                .formatted(
+                                        base.id(),
+                                        base.revision(),
+                                        Text.time(point.route().base().manifest().takenAt()),
+                                        base.level())));
+        if (preview.segments().count() > 0) {
             lines.add(
-                    "Replay   revisions %d to %d from %d segments"
-                            .formatted(
-                                    manifest.revision() + 1,
-                                    choice.revision(),
-                                    route.segments().size()));
+                    field(
+                            "Replay",
+                            "%s from %s"
+                                    .formatted(
+                                            revisions(base.revision() + 1, point.revision()),
+                                            Text.count(
+                                                    preview.segments().count(),
+                                                    "archive segment"))));
         }
         lines.add(
-                "Fetch    %s stored, %s raw"
-                        .formatted(Text.size(route.storedBytes()), Text.size(route.rawBytes())));
-        lines.add("Time     about " + phases(estimate, asked.as != null));
-        inside.ifPresent(text -> lines.add("Inside   " + text));
-        lines.add("Loses    " + text(choice));
-        lines.add("Result   %s, etcd %s".formatted(destination, plan.shape().version()));
-        asked.caveats(plan).forEach(caveat -> lines.add("Note     " + Text.printable(caveat)));
+                field(
+                        "Download",
+                        "%s (%s uncompressed)"
+                                .formatted(
+                                        Text.size(preview.bytes()),
+                                        Text.size(point.route().rawBytes()))));
+        lines.add(
+                field(
+                        "Estimate",
+                        preview.estimate().phases().text(preview.members() > 0)
+                                + (preview.estimate().firstGuess() ? ", not measured yet" : "")));
+        preview.contents()
+                .map(RestoreView::contents)
+                .or(() -> preview.inspectionSkipped().map(InspectionSkipped::text))
+                .ifPresent(text -> lines.add(field("Contents", text)));
+        lines.add(field("Data loss", loss(preview.lost())));
+        lines.add(
+                field(
+                        "Result",
+                        "%s, etcd %s"
+                                .formatted(
+                                        destination(preview), preview.plan().shape().version())));
+        preview.caveats().forEach(caveat -> lines.add(field("Note", caveat)));
         return lines;
     }
 
-    private static String phases(Estimate estimate, boolean asCluster) {
-        var phases = estimate.phases();
-        return "%s: fetch %s, rebuild %s%s%s"
-                .formatted(
-                        Text.seconds(phases.total()),
-                        Text.seconds(phases.fetch()),
-                        Text.seconds(phases.rebuild()),
-                        asCluster
-                                ? ", place %s, start %s, prove %s"
-                                        .formatted(
-                                                Text.seconds(phases.place()),
-                                                Text.seconds(phases.start()),
-                                                Text.seconds(phases.prove()))
-                                : "",
-                        estimate.firstGuess()
-                                ? "   (a first guess: nothing like it was measured here)"
-                                : "");
-    }
-
-    static String text(ContentSummary inside) {
-        return "%d keys, %d leases%s%s%s"
-                .formatted(
-                        inside.keys(),
-                        inside.leases(),
-                        inside.leasesMade() > 0
-                                ? " (%d made anew, %d of them with a time to live that is assumed)"
-                                        .formatted(inside.leasesMade(), inside.leasesAssumed())
-                                : "",
-                        inside.alarms() > 0
-                                ? ", %d alarms are left behind".formatted(inside.alarms())
-                                : "",
-                        inside.encryptionKeys().isEmpty()
-                                ? ""
-                                : "; Kubernetes needs its encryption keys "
-                                        + inside.encryptionKeys().stream()
-                                                .map(KubernetesEncryptionKey::toString)
-                                                .map(Text::printable)
-                                                .collect(Collectors.joining(", ")));
-    }
-
-    private static String text(RestorePoint choice) {
-        var later = choice.lost().later();
-        if (later.isEmpty()) {
-            return ofLineage(choice);
+    /// Returns the lines that follow the summary of a completed restore.
+    static List<String> details(RestoreResult result) {
+        var verification = result.verification();
+        var lines = new ArrayList<String>();
+        if (verification.served().revision() != verification.revision()) {
+            lines.add(field("Revision", "bumped to " + verification.served().revision()));
         }
-        return "%sall of lineage %s, which the cluster went on with"
-                .formatted(
-                        choice.lost().last() == choice.revision() ? "" : ofLineage(choice) + "; ",
-                        later.stream().map(LineageId::text).collect(Collectors.joining(" and ")));
+        lines.add(field("Contents", contents(result.contents())));
+        verification
+                .sample()
+                .ifPresent(sample ->
+                        lines.add(
+                                field(
+                                        "Verified",
+                                        "HashKV matches the source cluster at revision "
+                                                + sample.revision())));
+        if (result.cluster().isPresent()) {
+            lines.add(
+                    verification.equal().isPresent()
+                            ? field(
+                                    "Verified",
+                                    "every member matches the backup (HashKV %s)"
+                                            .formatted(verification.served().hashKv()))
+                            : "warning: the members match each other, but cannot be compared with"
+                                    + " the backup: the cluster was compacted after the restore");
+        }
+        return lines;
     }
 
-    private static String ofLineage(RestorePoint choice) {
-        var lost = choice.lost();
-        if (lost.last() == choice.revision()) {
+    static String field(String label, String text) {
+        return "%-10s %s".formatted(label, Text.printable(text));
+    }
+
+    private static String target(RestorePreview.Target target, long revision) {
+        var resolved =
+                "revision "
+                        + revision
+                        + target.notAfter().map(time -> ", archived " + Text.time(time)).orElse("");
+        return target.requested().equals(Long.toString(revision))
+                ? resolved
+                : "%s: %s".formatted(target.requested(), resolved);
+    }
+
+    private static String destination(RestorePreview.Reachable preview) {
+        return switch (preview.request().destination()) {
+            case RestoreRequest.ToFile(var file) -> "snapshot file " + file;
+            case RestoreRequest.NewCluster cluster ->
+                    "new cluster %s with %s and a new cluster ID"
+                            .formatted(cluster.name(), Text.count(preview.members(), "member"));
+        };
+    }
+
+    private static String contents(RestoreContents contents) {
+        var text =
+                Text.count(contents.keys(), "key") + ", " + Text.count(contents.leases(), "lease");
+        if (contents.leasesRecreated() > 0) {
+            text +=
+                    " (%d re-created, %d with the default TTL)"
+                            .formatted(contents.leasesRecreated(), contents.leasesWithDefaultTtl());
+        }
+        if (contents.alarmsDropped() > 0) {
+            text += ", %s dropped".formatted(Text.count(contents.alarmsDropped(), "alarm"));
+        }
+        if (!contents.encryptionKeys().isEmpty()) {
+            text +=
+                    "; required Kubernetes encryption keys: "
+                            + contents.encryptionKeys().stream()
+                                    .map(KubernetesEncryptionKey::toString)
+                                    .collect(Collectors.joining(", "));
+        }
+        return text;
+    }
+
+    private static String loss(RestorePreview.Lost lost) {
+        var parts = new ArrayList<String>();
+        lost.fromRevision()
+                .ifPresent(first ->
+                        parts.add(
+                                revisions(first, lost.toRevision().orElseThrow())
+                                        + lost.events()
+                                                .map(count ->
+                                                        " (%s)"
+                                                                .formatted(
+                                                                        Text.count(
+                                                                                count, "change")))
+                                                .orElse("")
+                                        + (lost.live()
+                                                ? ", compared with the running cluster"
+                                                : ", possibly more")));
+        lost.laterLineages()
+                .forEach(lineage -> parts.add("all changes in the later lineage " + lineage));
+        if (parts.isEmpty()) {
             return lost.live()
-                    ? "nothing: the cluster is at this revision"
-                    : "nothing that is kept anywhere";
+                    ? "none: the running cluster is at this revision"
+                    : "none recorded, but not confirmed by a running cluster";
         }
-        return "revisions %d to %d%s, %s"
-                .formatted(
-                        choice.revision() + 1,
-                        lost.last(),
-                        lost.events().map(count -> " (%d changes)".formatted(count)).orElse(""),
-                        lost.live() ? "against the live cluster" : "as far as is known");
+        return String.join("; ", parts);
     }
 
-    static Document document(
-            RestorePlan plan,
-            Estimate estimate,
-            Optional<ContentSummary> inside,
-            RestoreOptions asked) {
-        var choice = plan.choice();
-        var manifest = choice.route().base().manifest();
-        return new Document()
-                .with("reachable", true)
-                .with("target", target(choice))
-                .with("lineage", choice.lineage().text())
-                .with(
-                        "base",
-                        new Document()
-                                .with("id", manifest.id().toString())
-                                .with("revision", manifest.revision())
-                                .with("level", choice.route().base().level().text()))
-                .with("segments", segments(choice))
-                .with("bytes", choice.route().storedBytes())
-                .with("estimateSeconds", seconds(estimate.phases().total()))
-                .with(
-                        "estimate",
-                        seconds(estimate.phases()).with("firstGuess", estimate.firstGuess()))
-                .with("inside", inside.map(RestoreView::document).orElse(null))
-                .with("lost", lost(choice))
-                .with("explanation", choice.explanation())
-                .with("caveats", asked.caveats(plan))
-                .with(
-                        "nearest",
-                        new Document()
-                                .with(
-                                        "before",
-                                        point(choice.lineage(), choice.revision(), time(choice)))
-                                .with(
-                                        "after",
-                                        choice.lost().last() > choice.revision()
-                                                        && choice.lost().events().isPresent()
-                                                ? point(
-                                                        choice.lineage(),
-                                                        choice.revision() + 1,
-                                                        null)
-                                                : null));
-    }
-
-    private static Document target(RestorePoint choice) {
-        return new Document()
-                .with("kind", choice.target().kind())
-                .with("requested", choice.target().requested())
-                .with("revision", choice.revision())
-                .with("time", text(time(choice)))
-                .with("notBefore", text(choice.moment().map(RevisionTime::notBefore).orElse(null)))
-                .with("notAfter", text(choice.moment().map(RevisionTime::notAfter).orElse(null)));
-    }
-
-    private static @Nullable Instant time(RestorePoint choice) {
-        var manifest = choice.route().base().manifest();
-        return choice.moment()
-                .map(RevisionTime::notAfter)
-                .orElse(manifest.revision() == choice.revision() ? manifest.takenAt() : null);
-    }
-
-    private static @Nullable String text(@Nullable Instant time) {
-        return time == null ? null : time.toString();
-    }
-
-    private static Document segments(RestorePoint choice) {
-        var segments = choice.route().segments();
-        return new Document()
-                .with("count", segments.size())
-                .with("firstRevision", segments.isEmpty() ? null : segments.getFirst().first())
-                .with("lastRevision", segments.isEmpty() ? null : segments.getLast().last())
-                .with("bytes", choice.route().segmentBytes());
-    }
-
-    private static Document lost(RestorePoint choice) {
-        boolean any = choice.lost().last() > choice.revision();
-        return new Document()
-                .with("fromRevision", any ? choice.revision() + 1 : null)
-                .with("toRevision", any ? choice.lost().last() : null)
-                .with("events", choice.lost().events().orElse(null))
-                .with("live", choice.lost().live())
-                .with(
-                        "laterLineages",
-                        choice.lost().later().stream().map(LineageId::text).toList());
-    }
-
-    public static Document document(ContentSummary inside) {
-        return new Document()
-                .with("keys", inside.keys())
-                .with("leases", inside.leases())
-                .with("leasesMade", inside.leasesMade())
-                .with("leasesAssumed", inside.leasesAssumed())
-                .with("alarmsDropped", inside.alarms())
-                .with(
-                        "encryptionKeys",
-                        inside.encryptionKeys().stream()
-                                .map(key ->
-                                        new Document()
-                                                .with("provider", key.provider())
-                                                .with("version", key.version())
-                                                .with("key", key.key())
-                                                .fields())
-                                .toList());
-    }
-
-    static Document document(RestoreTarget target, Resolution.Unreachable unreachable) {
-        return new Document()
-                .with("reachable", false)
-                .with(
-                        "target",
-                        new Document()
-                                .with("kind", target.kind())
-                                .with("requested", target.requested())
-                                .with("revision", null)
-                                .with("time", null))
-                .with("code", unreachable.code())
-                .with("problem", unreachable.problem())
-                .with(
-                        "nearest",
-                        new Document()
-                                .with(
-                                        "before",
-                                        unreachable.before().map(RestoreView::point).orElse(null))
-                                .with(
-                                        "after",
-                                        unreachable.after().map(RestoreView::point).orElse(null)));
-    }
-
-    private static Document point(NearestPoint point) {
-        return point(point.lineage(), point.revision(), point.at().orElse(null));
-    }
-
-    private static Document point(LineageId lineage, long revision, @Nullable Instant time) {
-        return new Document()
-                .with("lineage", lineage.text())
-                .with("revision", revision)
-                .with("time", text(time));
-    }
-
-    public static Document seconds(Phases phases) {
-        return new Document()
-                .with("fetch", seconds(phases.fetch()))
-                .with("rebuild", seconds(phases.rebuild()))
-                .with("place", seconds(phases.place()))
-                .with("start", seconds(phases.start()))
-                .with("prove", seconds(phases.prove()))
-                .with("total", seconds(phases.total()));
-    }
-
-    static double seconds(Duration duration) {
-        return duration.toMillis() / 1000.0;
+    private static String revisions(long first, long last) {
+        return first == last ? "revision " + first : "revisions %d to %d".formatted(first, last);
     }
 }

@@ -27,7 +27,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// What is kept of drills, and what they prove of a snapshot of revision 100.
+/// Tests how drills are recorded and what they verify about a backup at revision 100.
 public class DrillServiceTest {
     private static final Instant TAKEN = Instant.parse("2026-01-02T03:00:00Z");
     private static final ContentDigest DIGEST = new ContentDigest("0".repeat(64), 100);
@@ -55,7 +55,7 @@ public class DrillServiceTest {
 
     @TempDir Path directory;
 
-    /// Of encrypted backups, as the daemon holds it.
+    /// Returns the record of a scheduled drill of encrypted backups.
     public static DrillRecord drill(long revision, long keys, Optional<String> problem) {
         var second = Duration.ofSeconds(1);
         return new DrillRecord(
@@ -77,7 +77,7 @@ public class DrillServiceTest {
     }
 
     @Test
-    void aDrillIsKnownHereAlsoWhenTheStoreIsAwayAfterIt() throws Exception {
+    void savesResultLocallyWhenBackupStoreIsUnreachable() throws Exception {
         var shell = new Shell(directory.resolve("home"));
         shell.found("dev");
         var app = shell.environment().app();
@@ -85,7 +85,8 @@ public class DrillServiceTest {
                 var scope = BackupScope.own(app.stateDirectory(), cluster)) {
             Files.move(app.stateDirectory().store(), directory.resolve("away"));
 
-            assertThatThrownBy(() -> DrillService.remember(scope, drill(100, 9, Optional.empty())))
+            assertThatThrownBy(() ->
+                            new DrillService(app, scope).save(drill(100, 9, Optional.empty())))
                     .isInstanceOf(OperatorException.class);
 
             assertThat(LatestDrill.read(cluster.state())).map(LatestDrill::revision).contains(100L);
@@ -94,22 +95,24 @@ public class DrillServiceTest {
 
     @ParameterizedTest
     @ValueSource(longs = {100, 140})
-    void theSnapshotIsDrilledWithTheChangesBehindItToo(long revision) {
-        var proof = DrillService.proof(drill(revision, 9, Optional.empty()), BASE).orElseThrow();
+    void drillAtOrAfterBackupRevisionVerifiesBackup(long revision) {
+        var verification =
+                DrillService.verification(drill(revision, 9, Optional.empty()), BASE).orElseThrow();
 
-        assertThat(proof.id()).isEqualTo(BASE.id());
-        assertThat(proof.level()).isEqualTo(VerificationLevel.RESTORED);
-        assertThat(proof.evidence())
+        assertThat(verification.id()).isEqualTo(BASE.id());
+        assertThat(verification.level()).isEqualTo(VerificationLevel.RESTORED);
+        assertThat(verification.evidence())
                 .contains(new VerificationEvidence.Drilled("3.6.16", revision, 9, 5000));
     }
 
     @Test
-    void whatWasCutOutOfItProvesNothingOfTheRest() {
-        assertThat(DrillService.proof(drill(99, 9, Optional.empty()), BASE)).isEmpty();
+    void drillOfEarlierRevisionDoesNotVerifyBackup() {
+        assertThat(DrillService.verification(drill(99, 9, Optional.empty()), BASE)).isEmpty();
     }
 
     @Test
-    void aDrillThatFailedProvesNothing() {
-        assertThat(DrillService.proof(drill(140, 9, Optional.of("keys differ")), BASE)).isEmpty();
+    void failedDrillDoesNotVerifyBackup() {
+        assertThat(DrillService.verification(drill(140, 9, Optional.of("keys differ")), BASE))
+                .isEmpty();
     }
 }

@@ -4,28 +4,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/// A plan that does not look inside says so, and which option looks.
+/// Tests that a plan says why it did not inspect a backup, and which option would.
 class InspectionSkippedTest {
     private static final long SMALL = 1 << 20;
     private static final long LARGE = 1 << 30;
 
     @Test
-    void whatIsSmallAndOpenIsLookedAtUnasked() {
+    void inspectsSmallUnencryptedBackupAutomatically() {
         assertThat(InspectionSkipped.of(true, SMALL, false)).isEmpty();
     }
 
     @Test
-    void whatIsLargeIsLookedAtWhenThatIsAskedFor() {
+    void inspectsLargeBackupOnRequest() {
         assertThat(InspectionSkipped.of(true, LARGE, false).orElseThrow().text())
-                .contains("not looked at", "encryption keys", "--inspect")
+                .contains("not inspected", "encryption keys", "--inspect")
                 .doesNotContain("--identity");
         assertThat(InspectionSkipped.of(true, LARGE, true)).isEmpty();
     }
 
     @Test
-    void whatIsSealedNeedsAnIdentity() {
+    void encryptedBackupRequiresIdentity() {
         assertThat(InspectionSkipped.of(false, SMALL, false).orElseThrow().text())
-                .contains("not looked at", "--identity FILE")
+                .contains("not inspected", "--identity FILE")
                 .doesNotContain("--inspect");
         assertThat(InspectionSkipped.of(false, LARGE, true)).isPresent();
         assertThat(InspectionSkipped.of(false, LARGE, false).orElseThrow().text())

@@ -17,7 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// A runbook of a cluster without members or backups.
+/// Tests the runbook of a cluster without running members or backups.
 class RunbookTest {
     private static final Pattern BLOCK = Pattern.compile("(?ms)^```.*?^```$");
     private static final Pattern RESTORED = Pattern.compile("--as (\\S+) --local (\\d)");
@@ -34,25 +34,26 @@ class RunbookTest {
         book = shell.type("dr", "runbook", "-c", "dev").out();
     }
 
-    /// Those in sentences are overlooked: by who is in a hurry, and by the test that types them.
+    /// Commands inside sentences are overlooked by readers in a hurry, and by the test that runs
+    /// the runbook.
     @Test
-    void whatIsToBeTypedInAChapterStandsInABlock() {
+    void sectionsHaveCommandsOnlyInCodeBlocks() {
         var chapters = book.substring(book.indexOf("\n## "));
 
         assertThat(BLOCK.matcher(chapters).replaceAll("")).doesNotContain("`quorate ");
     }
 
     @Test
-    void theOldClusterIsEndedLastAndNotUnasked() {
-        var lost = book.substring(book.indexOf("## A majority"), book.indexOf("## Data was"));
+    void destroysOldClusterLastAndWithConfirmation() {
+        var lost = book.substring(book.indexOf("## Quorum is lost"), book.indexOf("## Data was"));
 
         assertThat(lost.lines().filter(line -> line.startsWith("quorate ")))
                 .endsWith("quorate cluster env -c dev-new", "quorate cluster destroy dev");
     }
 
-    /// It has an even number of voters between two changes of single members.
+    /// A cluster has an even number of voters between two single-member changes.
     @Test
-    void whatIsRestoredHasANameAndANumberThatANewClusterMayHave() throws IOException {
+    void suggestsValidNameAndSizeForNewCluster() throws IOException {
         var longest = "a".repeat(57);
         shell.found(longest);
         try (var cluster = shell.environment().app().clusters().open(longest)) {

@@ -12,7 +12,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// Which moment a person means.
+/// Tests parsing restore targets.
 class TargetOptionsTest {
     private static RestoreTarget target(String... arguments) {
         return target(Optional.empty(), Instant.EPOCH, arguments);
@@ -23,12 +23,12 @@ class TargetOptionsTest {
         var options = new TargetOptions();
         var line = new CommandLine(options);
         line.parseArgs(arguments);
-        options.check(line);
+
         return options.target(deletedBefore, now, line);
     }
 
     @Test
-    void aDeletedKeyIsTypedAsLooksPrintIt() {
+    void parsesEscapedBytesInKey() {
         var target = target("--before-delete", "odd\\x01key\\\\");
 
         assertThat(((RestoreTarget.BeforeDelete) target).key())
@@ -36,9 +36,9 @@ class TargetOptionsTest {
         assertThat(target.requested()).isEqualTo("odd\\x01key\\\\");
     }
 
-    /// An interrupted restore goes on with the same command, whenever that is.
+    /// An interrupted restore must recognize the same command at any later time.
     @Test
-    void theSameCommandAsksForTheSameLaterOn() {
+    void requestedTextDoesNotDependOnCurrentTime() {
         for (var now : List.of(Instant.EPOCH, Instant.EPOCH.plusSeconds(60))) {
             assertThat(target(Optional.of("now-1h"), now, "--before-delete", "key").requested())
                     .isEqualTo("key, deleted before now-1h");

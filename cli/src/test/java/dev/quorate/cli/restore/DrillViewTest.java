@@ -2,6 +2,7 @@ package dev.quorate.cli.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.app.restore.DrillResult;
 import dev.quorate.app.restore.DrillServiceTest;
 
 import org.junit.jupiter.api.Test;
@@ -10,11 +11,13 @@ import java.util.Optional;
 
 class DrillViewTest {
     @Test
-    void aDrillThatEndedBeforeItComparedAnythingSaysNothingOfThat() {
+    void omitsComparisonWhenDrillFailedBeforeIt() {
         var damaged = DrillServiceTest.drill(140, 0, Optional.of("cannot restore the backup"));
         var passed = DrillServiceTest.drill(140, 9, Optional.empty());
 
-        assertThat(new DrillView(damaged).lines()).noneMatch(line -> line.contains("compared"));
-        assertThat(new DrillView(passed).lines()).anyMatch(line -> line.contains("compared in"));
+        assertThat(DrillView.lines(DrillResult.of(damaged)))
+                .noneMatch(line -> line.contains("compared"));
+        assertThat(DrillView.lines(DrillResult.of(passed)))
+                .anyMatch(line -> line.contains("compared in"));
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.quorate.app.Caller;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.cli.Shell;
@@ -22,25 +23,27 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.BitSet;
+import java.util.List;
 
-/// A return of keys whose process was killed while it wrote.
-class KeyRestoreEventTest {
+/// Tests the journal of a key restore whose process was killed while writing.
+class KeyRestoreJournalTest {
     @TempDir private Path directory;
 
     private Shell shell;
     private Cluster cluster;
 
     @BeforeEach
-    void aReturnThatWasKilled() throws IOException {
+    void killRestore() throws IOException {
         shell = new Shell(directory.resolve("home"));
         shell.found("dev");
         cluster = shell.environment().app().clusters().open("dev");
         assertThatThrownBy(() ->
-                        note("app/", OnConflict.FAIL)
-                                .keep(
+                        journal("app/", OnConflict.FAIL)
+                                .record(
                                         cluster,
                                         new KeyDiff(
                                                 2, 2, 0, new KeyConflicts(), 0, 0, new BitSet()),
+                                        new Caller("ann"),
                                         () -> {
                                             throw new AssertionError("killed");
                                         }))
@@ -52,15 +55,14 @@ class KeyRestoreEventTest {
         cluster.close();
     }
 
-    private static KeyRestoreEvent note(String prefix, OnConflict policy) {
-        return new KeyRestoreEvent(
+    private static KeyRestoreJournal journal(String prefix, OnConflict policy) {
+        return new KeyRestoreJournal(
                 "old",
                 new KeyScope.Prefix(prefix.getBytes(UTF_8)),
                 41,
                 new LineageId("00000000000000c1-aa"),
                 policy,
-                " --store file:///kept",
-                "ann",
+                List.of("--store", "file:///kept"),
                 InstantSource.system());
     }
 
@@ -69,23 +71,23 @@ class KeyRestoreEventTest {
     }
 
     @Test
-    void isGoneOnWithFromTheSameHistory() throws IOException {
+    void suggestsResumeCommandWithSameLineage() throws IOException {
         var id = cluster.state().journal().operations().getLast().id();
 
         assertThat(shell.type("ops", "show", id).err())
                 .contains(
-                        "next:  quorate restore keys -c old --prefix app/"
-                                + " --to-revision 00000000000000c1-aa@41 --into dev"
-                                + " --on-conflict fail --store file:///kept"
+                        "next:  quorate restore keys -c old --prefix app/ --to-revision"
+                                + " 00000000000000c1-aa@41 --into dev --on-conflict fail --store"
+                                + " file:///kept"
                                 + System.lineSeparator());
     }
 
     @Test
-    void isClosedOnceItWasGoneOnWith() throws IOException {
-        note("other/", OnConflict.FAIL).closeKilled(cluster);
+    void closesEntryOnceSameRestoreHasRun() throws IOException {
+        journal("other/", OnConflict.FAIL).closeKilled(cluster);
         assertThat(listed()).contains("INTERRUPTED");
 
-        note("app/", OnConflict.SKIP).closeKilled(cluster);
+        journal("app/", OnConflict.SKIP).closeKilled(cluster);
         assertThat(listed()).contains("CLOSED").doesNotContain("INTERRUPTED");
     }
 }

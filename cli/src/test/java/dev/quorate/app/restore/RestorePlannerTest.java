@@ -1,9 +1,9 @@
-package dev.quorate.cli.restore;
+package dev.quorate.app.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.restore.DrillServiceTest;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.format.SignatureStatus;
@@ -22,16 +22,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-import picocli.CommandLine;
-
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// The specification of a cluster that is restored with `--local`.
-class RestoreOptionsTest {
+/// Tests the generated spec of a cluster that is restored with `--local`.
+class RestorePlannerTest {
     private static final String RECIPIENT =
             "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p";
 
@@ -39,33 +37,30 @@ class RestoreOptionsTest {
 
     @ParameterizedTest
     @CsvSource({"32, 32", "2, 8"})
-    void itsDatabasesMayGrowAtLeastAsLargeAsThoseOfItsSource(long kept, long made)
-            throws Exception {
+    void inheritsQuotaAndRecipientsOfSource(long sourceGiB, long expectedGiB) throws Exception {
         var shell = new Shell(directory.resolve("home"));
         shell.found("dev");
         var app = shell.environment().app();
-        var options = new RestoreOptions();
-        var line = new CommandLine(options);
-        line.parseArgs("--latest", "--as", "again", "--local", "1");
+        var destination =
+                new RestoreRequest.NewCluster("again", 1, Optional.empty(), Optional.empty());
+        var request =
+                new RestoreRequest(
+                        new RestoreTarget.Latest(), destination, Optional.empty(), false, false);
         try (var cluster = app.clusters().open("dev");
                 var scope = BackupScope.own(app.stateDirectory(), cluster)) {
-            scope.backups().claim(card(cluster, kept << 30), cluster.pki().signer());
+            scope.backups().claim(manifest(cluster, sourceGiB << 30), cluster.pki().signer());
 
             var spec =
-                    options.specification(
-                            app,
-                            scope.former(),
-                            plan(),
-                            line,
-                            dev.quorate.app.ProgressListener.NONE);
+                    new RestorePlanner(app, request)
+                            .spec(destination, scope.former(), plan(), ProgressListener.NONE);
 
-            assertThat(spec.etcd().quotaBytes()).isEqualTo(made << 30);
+            assertThat(spec.etcd().quotaBytes()).isEqualTo(expectedGiB << 30);
             assertThat(spec.backup().recipients()).containsExactly(RECIPIENT);
         }
     }
 
-    /// What the store has of a cluster with this quota.
-    private static ClusterManifest card(Cluster cluster, long quotaBytes) throws Exception {
+    /// Returns the manifest of a cluster with the given quota.
+    private static ClusterManifest manifest(Cluster cluster, long quotaBytes) throws Exception {
         return new ClusterManifest(
                 cluster.name(),
                 cluster.record().uid(),

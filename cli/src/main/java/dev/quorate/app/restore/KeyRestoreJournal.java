@@ -1,7 +1,10 @@
 package dev.quorate.app.restore;
 
+import dev.quorate.Text;
+import dev.quorate.app.Caller;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.KeyScope;
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.state.JournalEntry.Type;
@@ -11,49 +14,52 @@ import dev.quorate.restore.keys.OnConflict;
 
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Locale;
 
-/// Keeps in a cluster's history that keys were brought back into it.
+/// Records a key restore in the journal of the target cluster.
 ///
-/// @param source the cluster that they were kept of
-/// @param revision and lineage as of which
-/// @param typed how the backups are reached and opened, to be typed again; begins with a space
-public record KeyRestoreEvent(
+/// @param source the cluster whose backups the keys come from
+/// @param accessArguments the store, identity and trust options needed to repeat the command
+public record KeyRestoreJournal(
         String source,
         KeyScope keys,
         long revision,
         LineageId lineage,
         OnConflict policy,
-        String typed,
-        String person,
+        List<String> accessArguments,
         InstantSource clock) {
-    /// Nobody else is kept off meanwhile, so there is no turn to count.
+    /// A key restore takes no lock, so it has no lock epoch.
     private static final long NO_EPOCH = 0;
 
-    /// What writes.
+    /// Performs the writes.
     public interface Work {
         Outcome write() throws IOException, InterruptedException, EtcdException;
     }
 
-    /// The intent is kept before, and what came of it after.
-    public Outcome keep(Cluster cluster, KeyDiff survey, Work work)
+    /// Journals the intent, performs the writes, and journals the outcome.
+    public Outcome record(Cluster cluster, KeyDiff diff, Caller caller, Work work)
             throws IOException, InterruptedException, EtcdException {
         var journal =
                 cluster.state()
                         .journal()
                         .beginUnplanned(
-                                "keys", person, command(cluster.name()), NO_EPOCH, clock.instant());
+                                "keys",
+                                caller.user(),
+                                command(cluster.name()),
+                                NO_EPOCH,
+                                clock.instant());
         journal.unplanned(
                 Type.INTENT,
-                "write %d keys".formatted(survey.writes(policy)),
-                "as at revision %d of lineage %s".formatted(revision, lineage),
+                "write %s".formatted(Text.count(diff.writes(policy), "key")),
+                "from revision %d of lineage %s".formatted(revision, lineage),
                 clock.instant());
         try {
             var outcome = work.write();
             journal.unplanned(
                     Type.DONE,
-                    "write %d keys".formatted(outcome.written()),
-                    "%d were there already, %d left as they are, %d changed by somebody else"
+                    "write %s".formatted(Text.count(outcome.written(), "key")),
+                    "%d unchanged, %d skipped, %d changed by another client"
                             .formatted(outcome.same(), outcome.skipped(), outcome.changed()),
                     clock.instant());
             journal.close("done", clock.instant());
@@ -67,13 +73,12 @@ public record KeyRestoreEvent(
         }
     }
 
-    /// Closes what was killed of the same return, now that it was gone on with. A person may have
-    /// said meanwhile what becomes of conflicts.
+    /// Closes the entries of killed runs of the same restore, whatever their conflict policy.
     public void closeKilled(Cluster cluster) throws IOException {
         var records = cluster.state().journal();
         for (var earlier : records.operations()) {
             if (!earlier.closed()
-                    && earlier.command().startsWith(same(cluster.name()))
+                    && earlier.command().startsWith(commandPrefix(cluster.name()))
                     && cluster.state().writable()) {
                 records.resume(earlier, NO_EPOCH)
                         .close("superseded by: " + command(cluster.name()), clock.instant());
@@ -81,18 +86,21 @@ public record KeyRestoreEvent(
         }
     }
 
-    /// What to type to go on: `now-1h` would be another moment by then.
-    public String again(String into) {
+    /// Returns a command that resumes the restore. It names the revision, because `now-1h` would
+    /// mean another point in time later.
+    public String resumeCommand(String into) {
         return "quorate " + command(into);
     }
 
     private String command(String into) {
-        return same(into) + policy.name().toLowerCase(Locale.ROOT) + typed;
+        return commandPrefix(into)
+                + policy.name().toLowerCase(Locale.ROOT)
+                + ShellText.behind(accessArguments);
     }
 
-    /// What the command begins with, whatever becomes of conflicts. The lineage is in it, since
-    /// another history may have the same revision by the time that it is typed again.
-    private String same(String into) {
+    /// Returns the command up to the conflict policy. It includes the lineage, because another
+    /// lineage may reach the same revision later.
+    private String commandPrefix(String into) {
         return "restore keys -c %s %s --to-revision %s@%d --into %s --on-conflict "
                 .formatted(source, keys.option(), lineage, revision, into);
     }

@@ -1,0 +1,55 @@
+package dev.quorate.app.restore;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+
+import dev.quorate.backup.catalog.DrillRecord;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/// The result of a restore drill; see [DrillRecord].
+public record DrillResult(
+        String cluster,
+        Instant at,
+        boolean passed,
+        Optional<String> problem,
+        String target,
+        String base,
+        String lineage,
+        long revision,
+        String etcdVersion,
+        int members,
+        long keys,
+        long hashKv,
+        long storedBytes,
+        Seconds seconds) {
+    /// The recovery time, and the time for the key comparison, which is not part of it.
+    public record Seconds(@JsonUnwrapped PhaseTimes phases, Duration compare) {}
+
+    /// The most recent drills of a cluster, newest first.
+    public record History(List<DrillResult> items, Optional<Long> lastAgeSeconds) {
+        public boolean lastPassed() {
+            return !items.isEmpty() && items.getFirst().passed();
+        }
+    }
+
+    public static DrillResult of(DrillRecord drill) {
+        return new DrillResult(
+                drill.cluster(),
+                drill.at(),
+                drill.passed(),
+                drill.problem(),
+                drill.target(),
+                drill.base().toString(),
+                drill.lineage().text(),
+                drill.revision(),
+                drill.etcdVersion(),
+                drill.members(),
+                drill.keys(),
+                drill.hashKv(),
+                drill.storedBytes(),
+                new Seconds(PhaseTimes.of(drill.took()), drill.compared()));
+    }
+}

@@ -1,0 +1,37 @@
+package dev.quorate.app.restore;
+
+import dev.quorate.restore.keys.KeyDiff;
+import dev.quorate.restore.keys.KeyRestorer;
+
+/// The result of restoring keys into a running cluster.
+///
+/// @param keys the number of selected keys in the backup
+/// @param missing keys that did not exist in the cluster
+/// @param same keys that already had the backed-up value
+/// @param different keys that had a different value
+/// @param leased keys that were attached to a lease
+/// @param skipped conflicts that the policy left unchanged
+/// @param changedMeanwhile keys left unchanged because another client changed them after the plan
+public record KeyRestoreResult(
+        String cluster,
+        long keys,
+        long missing,
+        long same,
+        long different,
+        long leased,
+        long written,
+        long skipped,
+        long changedMeanwhile) {
+    static KeyRestoreResult of(String cluster, KeyDiff diff, KeyRestorer.Outcome outcome) {
+        return new KeyRestoreResult(
+                cluster,
+                diff.keys(),
+                diff.absent(),
+                diff.same(),
+                diff.different().size(),
+                diff.leased(),
+                outcome.written(),
+                outcome.skipped(),
+                outcome.changed());
+    }
+}

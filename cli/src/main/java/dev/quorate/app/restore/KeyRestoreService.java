@@ -1,0 +1,224 @@
+package dev.quorate.app.restore;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.Caller;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.ResultJson;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.backup.inspect.KeyScope;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.etcd.AccessDenied;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.observe.Observer;
+import dev.quorate.restore.keys.BackupKeys;
+import dev.quorate.restore.keys.KeyDiff;
+import dev.quorate.restore.keys.KeyRestorer;
+import dev.quorate.restore.keys.OnConflict;
+import dev.quorate.restore.plan.RestorePoint;
+import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.plan.TrustedSigners;
+import dev.quorate.restore.rebuild.RebuiltSnapshot;
+import dev.quorate.restore.rebuild.StagedInputs;
+
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+
+/// Reads keys as of a point in time, and exports them or writes them into a running cluster.
+public record KeyRestoreService(AppContext app, BackupScope scope, TrustedSigners trust) {
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
+
+    /// The selected keys. Closing removes the downloaded files.
+    public record Selection(RestorePoint point, BackupKeys keys, StagedInputs inputs)
+            implements AutoCloseable {
+        @Override
+        public void close() throws IOException {
+            inputs.close();
+        }
+    }
+
+    /// The result of an export.
+    public record Export(String file, long keys) {}
+
+    /// The planned writes to a cluster.
+    public record Plan(String cluster, BackupKeys keys, KeyDiff diff, KeyRestoreJournal journal) {
+        public long writes() {
+            return diff.writes(journal.policy());
+        }
+
+        /// Returns a command that repeats this restore.
+        public String command() {
+            return journal.resumeCommand(cluster);
+        }
+
+        /// Returns the result of writing nothing.
+        public KeyRestoreResult unapplied() {
+            return KeyRestoreResult.of(
+                    cluster, diff, KeyRestorer.Outcome.ofNothing(diff, journal.policy()));
+        }
+
+        /// @throws OperatorException [Failure#REFUSED] if there are conflicts and the policy is to
+        ///   fail
+        public void checkConflicts() {
+            var conflicts = diff.different();
+            if (journal.policy() == OnConflict.FAIL && !conflicts.isEmpty()) {
+                var examples = conflicts.examples();
+                throw new OperatorException(
+                        Failure.REFUSED,
+                        ErrorCode.KEYS_CONFLICT,
+                        "%s a different value in cluster %s: %s%s"
+                                .formatted(
+                                        Text.count(conflicts.size(), "key has", "keys have"),
+                                        cluster,
+                                        String.join(", ", examples),
+                                        conflicts.size() > examples.size() ? ", ..." : ""),
+                        "Nothing was changed.",
+                        "add --on-conflict skip to leave the current values, or --on-conflict"
+                                + " overwrite to replace them");
+            }
+        }
+    }
+
+    /// Downloads and verifies the data for a target. The caller closes the selection.
+    public Selection select(RestoreTarget target, KeyScope keys, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var sources = RestoreSources.of(scope, trust, app.clock(), progress);
+        var point = sources.chooser().choose(target).orThrow();
+        try (var transfer = progress.transfer()) {
+            var inputs = sources.fetch(point, transfer);
+            try {
+                var _ = RebuiltSnapshot.compare(inputs);
+                return new Selection(point, new BackupKeys(inputs.rebuild(), keys), inputs);
+            } catch (Throwable failed) {
+                inputs.close();
+                throw failed;
+            }
+        }
+    }
+
+    /// Writes the keys to a new file with mode 0600, one [KeyItem] per line.
+    public Export export(Selection selection, Path path) throws IOException, InterruptedException {
+        var file = path.toAbsolutePath().normalize();
+        if (Files.exists(file)) {
+            throw new OperatorException(
+                    Failure.BAD_INPUT,
+                    ErrorCode.FILE_EXISTS,
+                    file + " already exists",
+                    "Nothing was changed.",
+                    "choose another file name, or move the existing file");
+        }
+        var partial = file.resolveSibling("." + file.getFileName() + ".partial");
+        Files.deleteIfExists(partial);
+        long[] count = {0};
+        try (var channel = DurableFiles.create(partial)) {
+            var out = new BufferedOutputStream(Channels.newOutputStream(channel));
+            selection
+                    .keys()
+                    .forEach(key -> {
+                        out.write(ResultJson.mapper().writeValueAsBytes(KeyItem.of(key)));
+                        out.write('\n');
+                        count[0]++;
+                    });
+            out.flush();
+            channel.force(true);
+            // An atomic move would replace a file that was created in the meantime.
+            Files.move(partial, file);
+        } finally {
+            Files.deleteIfExists(partial);
+        }
+        return new Export(file.toString(), count[0]);
+    }
+
+    /// Compares the keys with a cluster without changing anything.
+    ///
+    /// @param accessArguments the store, identity and trust options needed to repeat the command
+    public Plan plan(
+            Selection selection, String cluster, OnConflict policy, List<String> accessArguments)
+            throws IOException, InterruptedException {
+        var keys = selection.keys();
+        var point = selection.point();
+        var journal =
+                new KeyRestoreJournal(
+                        scope.name(),
+                        keys.scope(),
+                        point.revision(),
+                        point.lineage(),
+                        policy,
+                        accessArguments,
+                        app.clock());
+        return connect(
+                cluster,
+                keys,
+                journal,
+                (_, restorer) -> new Plan(cluster, keys, restorer.survey(), journal));
+    }
+
+    /// Writes the keys, and closes the journal entries of killed runs of the same restore.
+    public KeyRestoreResult apply(Plan plan, Caller caller)
+            throws IOException, InterruptedException {
+        plan.checkConflicts();
+        var journal = plan.journal();
+        return connect(
+                plan.cluster(),
+                plan.keys(),
+                journal,
+                (cluster, restorer) -> {
+                    var result =
+                            plan.writes() == 0
+                                    ? plan.unapplied()
+                                    : KeyRestoreResult.of(
+                                            plan.cluster(),
+                                            plan.diff(),
+                                            journal.record(
+                                                    cluster,
+                                                    plan.diff(),
+                                                    caller,
+                                                    () ->
+                                                            restorer.write(
+                                                                    plan.diff(),
+                                                                    journal.policy())));
+                    journal.closeKilled(cluster);
+                    return result;
+                });
+    }
+
+    @FunctionalInterface
+    private interface Action<T> {
+        T run(Cluster cluster, KeyRestorer restorer)
+                throws IOException, InterruptedException, EtcdException;
+    }
+
+    private <T> T connect(String name, BackupKeys keys, KeyRestoreJournal journal, Action<T> action)
+            throws IOException, InterruptedException {
+        try (var cluster = app.clusters().open(name)) {
+            AppContext.requireNotDestroyed(cluster);
+            var endpoints = cluster.spec().hosts().stream().map(Observer::endpoint).toList();
+            try (var client =
+                    KeyValueClient.of(endpoints, Cluster.tls(cluster.pki()), REQUEST_TIMEOUT)) {
+                return action.run(cluster, new KeyRestorer(keys, client));
+            }
+        } catch (EtcdException failed) {
+            var unchanged = "Keys that were already written remain. Nothing else was changed.";
+            if (failed.kind() == EtcdException.Kind.DENIED) {
+                throw AccessDenied.of(name, String.valueOf(failed.getMessage()), unchanged);
+            }
+            throw new OperatorException(
+                    Failure.CLUSTER_UNREACHABLE,
+                    ErrorCode.ETCD_TIMEOUT,
+                    "cluster %s did not respond: %s".formatted(name, failed.getMessage()),
+                    unchanged,
+                    journal.resumeCommand(name) + "  # skips keys that are already restored",
+                    failed);
+        }
+    }
+}

@@ -1,0 +1,25 @@
+package dev.quorate.app.restore;
+
+import dev.quorate.restore.rebuild.ContentSummary;
+import dev.quorate.restore.rebuild.KubernetesEncryptionKey;
+
+import java.util.List;
+
+/// Summarizes the restored keyspace; see [ContentSummary].
+public record RestoreContents(
+        long keys,
+        long leases,
+        long leasesRecreated,
+        long leasesWithDefaultTtl,
+        long alarmsDropped,
+        List<KubernetesEncryptionKey> encryptionKeys) {
+    static RestoreContents of(ContentSummary summary) {
+        return new RestoreContents(
+                summary.keys(),
+                summary.leases(),
+                summary.leasesMade(),
+                summary.leasesAssumed(),
+                summary.alarms(),
+                summary.encryptionKeys());
+    }
+}

@@ -1,0 +1,168 @@
+package dev.quorate.app.restore;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.cluster.SpecLoader;
+import dev.quorate.app.restore.RestoreRequest.NewCluster;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.restore.RestoreCheckpoint;
+import dev.quorate.restore.RestorePlan;
+import dev.quorate.restore.install.VersionCompatibility;
+import dev.quorate.restore.plan.RestorePoint;
+import dev.quorate.restore.rebuild.RebuildOptions;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// Turns a request into a plan and the spec of the new cluster, and resumes interrupted restores.
+record RestorePlanner(AppContext app, RestoreRequest request) {
+    /// An interrupted restore and the spec that it started with.
+    ///
+    /// @param begun whether a step has run; until then, the spec may still be replaced
+    record Unfinished(ClusterSpec spec, boolean begun, Optional<RestoreCheckpoint> checkpoint) {}
+
+    Optional<Unfinished> unfinished(String name) throws IOException {
+        var state = app.stateDirectory().cluster(name);
+        if (state.isEmpty() || state.get().record().state() != State.BOOTSTRAPPING) {
+            return Optional.empty();
+        }
+        try (var cluster = app.clusters().open(name)) {
+            return Optional.of(
+                    new Unfinished(
+                            cluster.spec(),
+                            cluster.begun(),
+                            RestoreCheckpoint.read(cluster.state())));
+        }
+    }
+
+    RestorePlan plan(RestoreSources sources) throws IOException, InterruptedException {
+        return plan(sources, sources.chooser().choose(request.target()).orThrow());
+    }
+
+    RestorePlan plan(RestoreSources sources, RestorePoint point) throws IOException {
+        var bump = request.bump(sources.highestRevision());
+        var version = request.version().orElse(backupVersion(point));
+        VersionCompatibility.check(backupVersion(point), version);
+        return new RestorePlan(point, new RebuildOptions(bump, request.keepHistory(), version));
+    }
+
+    /// Plans from the checkpoint of an interrupted restore, which stays valid even if the archive
+    /// has grown.
+    RestorePlan resume(RestoreSources sources, String source, Unfinished unfinished)
+            throws IOException, InterruptedException {
+        if (unfinished.checkpoint().isEmpty()) {
+            return plan(sources);
+        }
+        var checkpoint = unfinished.checkpoint().get();
+        var target = request.target();
+        boolean sameRequest = checkpoint.from(source) && checkpoint.asks(target);
+        if (!checkpoint.binds()) {
+            return sameRequest
+                    ? plan(
+                            sources,
+                            sources.chooser()
+                                    .again(
+                                            target,
+                                            new LineageId(checkpoint.lineage()),
+                                            checkpoint.revision()))
+                    : plan(sources);
+        }
+        var spec = unfinished.spec();
+        if (!sameRequest) {
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.OTHER_RESTORE_PENDING,
+                    "cluster %s has an unfinished restore from %s (%s target: %s)"
+                            .formatted(
+                                    spec.name(),
+                                    checkpoint.origin(),
+                                    checkpoint.kind(),
+                                    checkpoint.requested()),
+                    "Nothing was changed.",
+                    "rerun the unfinished command, or discard the cluster:\n"
+                            + "quorate cluster destroy "
+                            + spec.name());
+        }
+        return new RestorePlan(
+                sources.chooser().again(target, checkpoint.base(), checkpoint.revision()),
+                new RebuildOptions(checkpoint.bump(), checkpoint.historyKept(), spec.version()));
+    }
+
+    /// Returns the plan for the etcd version in the spec.
+    static RestorePlan forSpec(ClusterSpec spec, RestorePlan plan) {
+        var options = plan.shape();
+        return new RestorePlan(
+                plan.choice(),
+                new RebuildOptions(options.bump(), options.historyKept(), spec.version()));
+    }
+
+    /// Reads or generates the spec of the new cluster.
+    ///
+    /// A generated spec inherits the source's latest encryption recipients, so that backups stay
+    /// encrypted and removed recipients stay removed. It also gets at least the source's quota;
+    /// otherwise the cluster might reject all writes.
+    ///
+    /// @param sourceSpec the spec of the source cluster at its last backup
+    ClusterSpec spec(
+            NewCluster cluster,
+            Optional<ClusterSpec> sourceSpec,
+            RestorePlan plan,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        var name = cluster.name();
+        if (cluster.specFile().isPresent()) {
+            var file = cluster.specFile().get();
+            var spec = new SpecLoader(app, progress).read(file);
+            if (!spec.name().equals(name)) {
+                throw new OperatorException(
+                        Failure.BAD_INPUT,
+                        ErrorCode.USAGE,
+                        "%s describes cluster '%s', not '%s'".formatted(file, spec.name(), name),
+                        "Nothing was changed.",
+                        "use --as %s, or change metadata.name in the file".formatted(spec.name()));
+            }
+            VersionCompatibility.check(backupVersion(plan.choice()), spec.version());
+            return spec;
+        }
+        var recipients =
+                sourceSpec
+                        .map(spec -> spec.backup().recipients())
+                        .filter(latest -> !latest.isEmpty())
+                        .or(() ->
+                                plan.choice()
+                                        .route()
+                                        .base()
+                                        .manifest()
+                                        .seal()
+                                        .map(Manifest.Seal::recipients))
+                        .orElse(List.of());
+        var generated =
+                new LocalClusterSpec(
+                                app.ports(),
+                                LocalClusterSpec.portsOf(app.clusters().specifications()))
+                        .create(
+                                name,
+                                cluster.localMembers(),
+                                plan.shape().version(),
+                                app.stateDirectory().root().resolve("data").resolve(name))
+                        .withRecipients(recipients);
+        long sourceQuota = sourceSpec.map(spec -> spec.etcd().quotaBytes()).orElse(0L);
+        var sized = generated.withQuota(Math.max(generated.etcd().quotaBytes(), sourceQuota));
+        // The default flags enable auto-compaction, which would remove the preserved history.
+        return request.keepHistory() ? sized.withFlags(Map.of()) : sized;
+    }
+
+    static EtcdVersion backupVersion(RestorePoint point) {
+        return EtcdVersion.parse(point.route().base().manifest().etcdVersion());
+    }
+}

@@ -1,0 +1,184 @@
+package dev.quorate.app.restore;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.restore.RestorePlan;
+import dev.quorate.restore.RestoreRates;
+import dev.quorate.restore.plan.NearestPoint;
+import dev.quorate.restore.plan.Resolution;
+import dev.quorate.restore.plan.RestoreChain;
+import dev.quorate.restore.plan.RestorePoint;
+import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.plan.RevisionTime;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/// The description of a planned restore, or the reason why its target is unreachable.
+public sealed interface RestorePreview {
+    /// A restore that is possible.
+    ///
+    /// @param bytes the download size
+    /// @param contents empty if the backup was not inspected
+    /// @param members the size of the new cluster; 0 for a file
+    record Reachable(
+            boolean reachable,
+            Target target,
+            String lineage,
+            Base base,
+            Segments segments,
+            long bytes,
+            Duration estimateSeconds,
+            Estimate estimate,
+            Optional<RestoreContents> contents,
+            Lost lost,
+            List<String> explanation,
+            List<String> caveats,
+            Nearest nearest,
+            @JsonIgnore RestoreRequest request,
+            @JsonIgnore RestorePlan plan,
+            @JsonIgnore int members,
+            @JsonIgnore Optional<InspectionSkipped> inspectionSkipped)
+            implements RestorePreview {
+        static Reachable of(
+                RestoreRequest request,
+                RestorePlan plan,
+                int members,
+                RestoreRates.Estimate estimate,
+                Optional<RestoreContents> contents,
+                Optional<InspectionSkipped> skipped) {
+            var point = plan.choice();
+            var chain = point.route();
+            var manifest = chain.base().manifest();
+            var lineage = point.lineage().text();
+            var notAfter = point.moment().map(RevisionTime::notAfter);
+            var time =
+                    manifest.revision() == point.revision()
+                            ? notAfter.or(() -> Optional.of(manifest.takenAt()))
+                            : notAfter;
+            var lost = Lost.of(point);
+            var next =
+                    lost.fromRevision()
+                            .filter(_ -> lost.events().isPresent())
+                            .map(revision -> new Point(lineage, revision, Optional.empty()));
+            return new Reachable(
+                    true,
+                    new Target(
+                            point.target().kind(),
+                            point.target().requested(),
+                            Optional.of(point.revision()),
+                            time,
+                            point.moment().map(RevisionTime::notBefore),
+                            notAfter),
+                    lineage,
+                    new Base(
+                            manifest.id().toString(),
+                            manifest.revision(),
+                            chain.base().level().text()),
+                    Segments.of(chain),
+                    chain.storedBytes(),
+                    estimate.phases().total(),
+                    new Estimate(PhaseTimes.of(estimate.phases()), estimate.firstGuess()),
+                    contents,
+                    lost,
+                    point.explanation(),
+                    request.caveats(plan),
+                    new Nearest(Optional.of(new Point(lineage, point.revision(), time)), next),
+                    request,
+                    plan,
+                    members,
+                    skipped);
+        }
+    }
+
+    /// A target that cannot be restored.
+    record Unreachable(
+            boolean reachable,
+            Target target,
+            ErrorCode code,
+            String problem,
+            Nearest nearest,
+            @JsonIgnore OperatorException error)
+            implements RestorePreview {
+        static Unreachable of(RestoreTarget target, Resolution.Unreachable cause) {
+            return new Unreachable(
+                    false,
+                    new Target(
+                            target.kind(),
+                            target.requested(),
+                            Optional.empty(),
+                            Optional.empty(),
+                            Optional.empty(),
+                            Optional.empty()),
+                    cause.code(),
+                    cause.problem(),
+                    new Nearest(cause.before().map(Point::of), cause.after().map(Point::of)),
+                    cause.exception());
+        }
+    }
+
+    /// The requested target, its revision, and the interval in which that was committed.
+    record Target(
+            String kind,
+            String requested,
+            Optional<Long> revision,
+            Optional<Instant> time,
+            Optional<Instant> notBefore,
+            Optional<Instant> notAfter) {}
+
+    /// The backup that the restore starts from.
+    record Base(String id, long revision, String level) {}
+
+    /// The archive segments that are replayed.
+    record Segments(
+            int count, Optional<Long> firstRevision, Optional<Long> lastRevision, long bytes) {
+        static Segments of(RestoreChain chain) {
+            var segments = chain.segments();
+            return segments.isEmpty()
+                    ? new Segments(0, Optional.empty(), Optional.empty(), 0)
+                    : new Segments(
+                            segments.size(),
+                            Optional.of(segments.getFirst().first()),
+                            Optional.of(segments.getLast().last()),
+                            chain.segmentBytes());
+        }
+    }
+
+    /// The expected duration; `firstGuess` if no similar restore has been measured.
+    record Estimate(@JsonUnwrapped PhaseTimes phases, boolean firstGuess) {}
+
+    /// The changes that are not restored; see [RestorePoint.Lost].
+    record Lost(
+            Optional<Long> fromRevision,
+            Optional<Long> toRevision,
+            Optional<Long> events,
+            boolean live,
+            List<String> laterLineages) {
+        static Lost of(RestorePoint point) {
+            var lost = point.lost();
+            var last = Optional.of(lost.last()).filter(revision -> revision > point.revision());
+            return new Lost(
+                    last.map(_ -> point.revision() + 1),
+                    last,
+                    lost.events(),
+                    lost.live(),
+                    lost.later().stream().map(LineageId::text).toList());
+        }
+    }
+
+    /// The restorable points on both sides of the target.
+    record Nearest(Optional<Point> before, Optional<Point> after) {}
+
+    /// A restorable point.
+    record Point(String lineage, long revision, Optional<Instant> time) {
+        static Point of(NearestPoint point) {
+            return new Point(point.lineage().text(), point.revision(), point.at());
+        }
+    }
+}

@@ -1,0 +1,54 @@
+package dev.quorate.app.restore;
+
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.restore.RestorePlan;
+import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.rebuild.RevisionBump;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Describes what to restore and where to.
+///
+/// @param version the etcd version to restore for; empty for that of the backup or the spec file
+public record RestoreRequest(
+        RestoreTarget target,
+        Destination destination,
+        Optional<EtcdVersion> version,
+        boolean noBump,
+        boolean keepHistory) {
+    /// The destination of a restore.
+    public sealed interface Destination {}
+
+    /// A snapshot file, which must not exist yet.
+    public record ToFile(Path file) implements Destination {
+        public ToFile {
+            file = file.toAbsolutePath().normalize();
+        }
+    }
+
+    /// A new cluster.
+    ///
+    /// @param localMembers the number of members on this machine; ignored with a spec file
+    /// @param caDirectory existing CAs to use instead of new ones
+    public record NewCluster(
+            String name, int localMembers, Optional<Path> specFile, Optional<Path> caDirectory)
+            implements Destination {}
+
+    RevisionBump bump(long highestRevision) {
+        if (keepHistory) {
+            return RevisionBump.historyKept();
+        }
+        return noBump ? RevisionBump.leftOut() : RevisionBump.beyond(highestRevision);
+    }
+
+    List<String> caveats(RestorePlan plan) {
+        var caveats = new ArrayList<>(plan.caveats());
+        if (destination instanceof NewCluster cluster) {
+            caveats.addAll(plan.clusterCaveats(cluster.caDirectory().isEmpty()));
+        }
+        return caveats;
+    }
+}

@@ -1,0 +1,277 @@
+package dev.quorate.app.restore;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.Caller;
+import dev.quorate.app.OperationLock;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.cluster.ClusterService;
+import dev.quorate.app.restore.RestorePlanner.Unfinished;
+import dev.quorate.app.restore.RestoreRequest.NewCluster;
+import dev.quorate.app.restore.RestoreRequest.ToFile;
+import dev.quorate.backup.catalog.DrillRecord.Phases;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.restore.RestorePlan;
+import dev.quorate.restore.RestoreRates;
+import dev.quorate.restore.Restorer;
+import dev.quorate.restore.SnapshotRebuilder;
+import dev.quorate.restore.plan.Resolution;
+import dev.quorate.restore.plan.RestoreChain;
+import dev.quorate.restore.plan.TrustedSigners;
+import dev.quorate.restore.rebuild.ContentSummary;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+
+/// Restores a point in time into a new cluster or a snapshot file.
+public record RestoreService(AppContext app, BackupScope scope, TrustedSigners trust) {
+    /// A restore that has passed its checks and is ready to be applied.
+    ///
+    /// @param spec the spec of the new cluster; empty for a file
+    /// @param resumed whether an interrupted restore has already run steps with this spec
+    /// @param sourceSpec the spec of the source cluster at its last backup
+    public record Plan(
+            RestorePreview.Reachable preview,
+            RestoreSources sources,
+            Optional<ClusterSpec> spec,
+            boolean resumed,
+            Optional<ClusterSpec> sourceSpec) {}
+
+    /// Describes a restore without changing anything, or reports why the target is unreachable.
+    ///
+    /// @param inspect whether to download and summarize the contents regardless of their size
+    public RestorePreview preview(
+            RestoreRequest request, boolean inspect, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var sources = RestoreSources.of(scope, trust, app.clock(), progress);
+        var resolution = sources.chooser().choose(request.target());
+        if (resolution instanceof Resolution.Unreachable unreachable) {
+            return RestorePreview.Unreachable.of(request.target(), unreachable);
+        }
+        var point = resolution.orThrow();
+        var planner = new RestorePlanner(app, request);
+        var plan = planner.plan(sources, point);
+        int members = 0;
+        if (request.destination() instanceof NewCluster cluster) {
+            var spec = planner.spec(cluster, scope.former(), plan, progress);
+            plan = RestorePlanner.forSpec(spec, plan);
+            members = spec.members();
+        }
+        var chain = point.route();
+        var skipped =
+                InspectionSkipped.of(
+                        scope.backups().openable(chain.base().manifest()),
+                        chain.storedBytes(),
+                        inspect);
+        if (skipped.isPresent()) {
+            return describe(request, plan, members, Optional.empty(), skipped);
+        }
+        try (var transfer = progress.transfer();
+                var inputs = sources.fetch(point, transfer)) {
+            var contents = RestoreContents.of(ContentSummary.of(inputs));
+            var fetched =
+                    new RestorePlan(sources.chooser().by(point, inputs.route()), plan.shape());
+            return describe(request, fetched, members, Optional.of(contents), skipped);
+        }
+    }
+
+    /// Plans a restore, or the resumption of an interrupted one.
+    ///
+    /// @param lockTimeout how long to wait for another command that is creating the same cluster
+    public Plan plan(RestoreRequest request, Duration lockTimeout, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var sources = RestoreSources.of(scope, trust, app.clock(), progress);
+        return switch (request.destination()) {
+            case ToFile(var file) -> planFile(request, sources, file);
+            case NewCluster cluster -> {
+                OperationLock.awaitFree(app, cluster.name(), lockTimeout, progress);
+                yield planCluster(request, sources, cluster, progress);
+            }
+        };
+    }
+
+    private Plan planFile(RestoreRequest request, RestoreSources sources, Path file)
+            throws IOException, InterruptedException {
+        var plan = new RestorePlanner(app, request).plan(sources);
+        scope.backups().requireOpenable(plan.choice().route().base().manifest());
+        if (Files.exists(file)) {
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.FILE_EXISTS,
+                    file + " already exists",
+                    "Nothing was changed.",
+                    "choose another file name, or move the existing file");
+        }
+        return new Plan(
+                describe(request, plan, 0, Optional.empty(), Optional.empty()),
+                sources,
+                Optional.empty(),
+                false,
+                Optional.empty());
+    }
+
+    private Plan planCluster(
+            RestoreRequest request,
+            RestoreSources sources,
+            NewCluster cluster,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        var planner = new RestorePlanner(app, request);
+        var unfinished = planner.unfinished(cluster.name());
+        app.clusters().requireNoneAlive(cluster.name());
+        var plan =
+                unfinished.isPresent()
+                        ? planner.resume(sources, scope.name(), unfinished.get())
+                        : planner.plan(sources);
+        scope.backups().requireOpenable(plan.choice().route().base().manifest());
+        var begun = unfinished.filter(Unfinished::begun);
+        var sourceSpec = scope.former();
+        var spec =
+                begun.isPresent()
+                        ? begun.get().spec()
+                        : planner.spec(cluster, sourceSpec, plan, progress);
+        var preview =
+                describe(
+                        request,
+                        RestorePlanner.forSpec(spec, plan),
+                        spec.members(),
+                        Optional.empty(),
+                        Optional.empty());
+        return new Plan(preview, sources, Optional.of(spec), begun.isPresent(), sourceSpec);
+    }
+
+    private RestorePreview.Reachable describe(
+            RestoreRequest request,
+            RestorePlan plan,
+            int members,
+            Optional<RestoreContents> contents,
+            Optional<InspectionSkipped> skipped) {
+        var estimate =
+                RestoreRates.read(scope.home().root())
+                        .estimate(plan.choice().route(), scope.address().toString(), members);
+        return RestorePreview.Reachable.of(request, plan, members, estimate, contents, skipped);
+    }
+
+    /// Runs the restore.
+    ///
+    /// @param command the command line, for the journal and the lock
+    /// @param timeout the time allowed for the members to start
+    public RestoreResult apply(
+            Plan plan, String command, Duration timeout, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        return switch (plan.preview().request().destination()) {
+            case ToFile(var file) -> restoreFile(plan, file, progress);
+            case NewCluster cluster ->
+                    restoreCluster(plan, cluster, command, timeout, caller, progress);
+        };
+    }
+
+    private RestoreResult restoreCluster(
+            Plan planned,
+            NewCluster destination,
+            String command,
+            Duration timeout,
+            Caller caller,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        var plan = planned.preview().plan();
+        var binaries = app.binaries(plan.shape().version(), progress);
+        try (var cluster = prepare(planned, destination, progress);
+                var _ = progress.resumable();
+                var transfer = progress.transfer()) {
+            var report =
+                    new Restorer(
+                                    planned.sources().archive(plan.choice().target()),
+                                    plan,
+                                    app.clock())
+                            .run(
+                                    cluster,
+                                    binaries,
+                                    command,
+                                    caller.user(),
+                                    timeout,
+                                    progress.steps(),
+                                    transfer);
+            transfer.close();
+            if (!planned.resumed()) {
+                recordRates(
+                        scope,
+                        report.store().route(),
+                        planned.preview().members(),
+                        report.phases());
+            }
+            new ClusterService(app).noteBackupLocation(cluster, progress);
+            return RestoreResult.of(report);
+        }
+    }
+
+    /// Builds the spec again and stores it under one lock, because another cluster may have taken
+    /// the ports since the plan was made.
+    private Cluster prepare(Plan planned, NewCluster destination, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var plan = planned.preview().plan();
+        try (var _ = app.stateDirectory().choosingPorts()) {
+            var spec =
+                    planned.resumed()
+                            ? planned.spec().orElseThrow()
+                            : new RestorePlanner(app, planned.preview().request())
+                                    .spec(destination, planned.sourceSpec(), plan, progress);
+            return app.clusters().prepare(spec, Restorer.origin(plan), destination.caDirectory());
+        }
+    }
+
+    /// Writes to a temporary directory next to the file. The next run removes the leftovers of a
+    /// killed one.
+    private RestoreResult restoreFile(Plan planned, Path file, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var parent = Objects.requireNonNull(file.getParent());
+        if (!Files.isDirectory(parent)) {
+            throw new OperatorException(
+                    Failure.BAD_INPUT,
+                    ErrorCode.NO_DIRECTORY,
+                    "directory %s does not exist".formatted(parent),
+                    "Nothing was changed.",
+                    "mkdir -p " + ShellText.quoted(parent.toString()));
+        }
+        var plan = planned.preview().plan();
+        var sources = planned.sources();
+        var staging = ScratchDirectory.at(parent.resolve("." + file.getFileName() + ".restoring"));
+        try (var transfer = progress.transfer()) {
+            var partial = staging.file();
+            var rebuilt =
+                    new SnapshotRebuilder(
+                                    sources.archive(plan.choice().target()), plan, app.clock())
+                            .to(partial, sources.scratch(), staging, transfer);
+            Files.move(partial, file);
+            var phases =
+                    new Phases(
+                            rebuilt.fetch(),
+                            rebuilt.rebuild(),
+                            Duration.ZERO,
+                            Duration.ZERO,
+                            Duration.ZERO);
+            recordRates(scope, rebuilt.store().route(), 0, phases);
+            return RestoreResult.of(file, plan.choice().lineage(), rebuilt.store(), phases);
+        } finally {
+            staging.removeWhenEmpty();
+        }
+    }
+
+    /// Updates the rates from which later restores are estimated.
+    static void recordRates(BackupScope scope, RestoreChain chain, int members, Phases phases) {
+        var stateRoot = scope.home().root();
+        RestoreRates.read(stateRoot)
+                .learn(chain, scope.address().toString(), members, phases)
+                .write(stateRoot);
+    }
+}

@@ -1,0 +1,114 @@
+package dev.quorate.app.restore;
+
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.BuildVersion;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.backup.catalog.DrillRecords;
+import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.status.RepositorySummary;
+import dev.quorate.certs.VerifyingKey;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.spec.value.StoreAddress;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/// Generates the disaster recovery runbook of a cluster.
+public record RunbookService(AppContext app) {
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
+
+    /// A runbook in Markdown.
+    ///
+    /// @param storeProblem the error if the backup store was unreachable
+    public record Result(List<String> lines, Optional<String> storeProblem) {}
+
+    /// Generates the runbook, even if the cluster or the backup store is unreachable.
+    ///
+    /// @param name null for the only cluster
+    /// @param store overrides the backup store of the spec
+    /// @param storeArguments the same override as command-line options
+    public Result generate(
+            @Nullable String name, Optional<StoreAddress> store, List<String> storeArguments)
+            throws IOException, InterruptedException {
+        try (var cluster = app.clusters().withBackups(app.open(name))) {
+            var now = app.clock().instant();
+            var members = members(cluster);
+            var key = cluster.pki().signer().verifyingKey();
+            var backups = backups(cluster, store, key);
+            var facts =
+                    new RunbookFacts(
+                            cluster.spec(),
+                            members,
+                            app.stateDirectory().root(),
+                            storeArguments,
+                            key.fingerprint(),
+                            backups,
+                            BuildVersion.read(),
+                            now);
+            return new Result(Runbook.lines(facts), backups.problem());
+        }
+    }
+
+    /// Writes the runbook, replacing an existing file. It has no secrets, so the umask applies.
+    public void write(Result runbook, Path path) throws IOException {
+        var file = path.toAbsolutePath();
+        var partial = file.resolveSibling(file.getFileName() + ".partial");
+        Files.write(partial, runbook.lines());
+        DurableFiles.rename(partial, file);
+    }
+
+    private RunbookFacts.Backups backups(
+            Cluster cluster, Optional<StoreAddress> store, VerifyingKey key) throws IOException {
+        try (var scope = BackupScope.named(app, cluster.name(), store)) {
+            var catalog = scope.catalogue();
+            var window = RecoveryWindow.of(catalog, scope.log().catalogue(), key);
+            return new RunbookFacts.Backups(
+                    Optional.of(scope.address()),
+                    catalog.backups().stream()
+                            .filter(backup -> backup.choosable(key))
+                            .max(
+                                    RepositorySummary.newestAt(
+                                            app.clock().instant(),
+                                            backup -> backup.manifest().takenAt())),
+                    window.newest().stream().findFirst(),
+                    DrillRecords.open(scope.store(), scope.name()).newest(key, 1).stream()
+                            .findFirst(),
+                    Optional.empty());
+        } catch (OperatorException failed) {
+            if (failed.failure() != Failure.STORE_UNREACHABLE) {
+                throw failed;
+            }
+            var spec = cluster.spec();
+            return new RunbookFacts.Backups(
+                    store.or(() -> spec.backup().store()),
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.of(failed.problem()));
+        }
+    }
+
+    /// Returns the member names from the cluster, or from the spec if the cluster is unreachable.
+    private static List<String> members(Cluster cluster) throws IOException, InterruptedException {
+        var names =
+                cluster.observe(PROBE_TIMEOUT).members().stream()
+                        .map(member -> member.member().name())
+                        .filter(name -> !name.isEmpty())
+                        .toList();
+        return names.isEmpty()
+                ? ClusterRegistry.placements(cluster.spec()).stream()
+                        .map(placement -> placement.member())
+                        .toList()
+                : names;
+    }
+}
