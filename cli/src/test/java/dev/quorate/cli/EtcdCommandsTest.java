@@ -128,10 +128,13 @@ public class EtcdCommandsTest {
         var line = new String[] {"demo", "--etcd-version", "3.6.16"};
         var err = new StringWriter();
 
-        Main.commandLine(environment, line).setErr(new PrintWriter(err, true)).execute(line);
+        Main.commandLine(environment, line)
+                .setOut(new PrintWriter(err, true))
+                .setErr(new PrintWriter(err, true))
+                .execute(line);
 
         assertThat(err.toString())
-                .contains("# A cluster of three members", "QUORATE_FIRST_PORT is 'none'")
+                .contains("# 1. Create a cluster", "QUORATE_FIRST_PORT is 'none'")
                 .doesNotContain("no source has it");
     }
 

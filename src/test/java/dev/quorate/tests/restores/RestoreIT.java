@@ -378,20 +378,20 @@ class RestoreIT {
                     var left = store.list("")) {
                 assertThat(left).as(told.err()).isEmpty();
             }
-            var stage = stage(told.err());
+            var stage = stage(told.out());
             assertThat(MemberProcess.under(stage)).as(told.err()).isEmpty();
             assertThat(stage).as(told.err()).doesNotExist();
-            assertThat(told.err())
-                    .containsPattern("every one of the \\d{3,} writes acknowledged .* is there");
-            assertThat(told.err())
-                    .containsSubsequence(
-                            "$ quorate backup find -c demo --deleted config/",
-                            "config/needed was deleted at revision",
-                            "still has it",
-                            "$ quorate restore run -c demo --to-revision",
-                            "is back with config/needed in it");
             assertThat(told.out())
-                    .contains("create", "backup", "find", "undo", "heal", "destroy", "restore");
+                    .containsPattern("All \\d{3,} acknowledged writes are in the restored cluster")
+                    .containsSubsequence(
+                            "$ quorate cluster create",
+                            "$ quorate backup now",
+                            "The daemon replaced demo-",
+                            "$ quorate backup find -c demo --deleted config/",
+                            "the deletion began at revision",
+                            "$ quorate restore keys -c demo --prefix config/ --to-revision",
+                            "All 3 deleted keys are back",
+                            "$ quorate restore run -c demo --latest");
         }
     }
 

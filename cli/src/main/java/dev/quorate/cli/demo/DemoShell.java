@@ -3,6 +3,8 @@ package dev.quorate.cli.demo;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.app.AppContext;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.ExitCode;
@@ -19,196 +21,226 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Reader;
 import java.io.StringWriter;
-import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
 
-/// Where the demonstration plays: a home of its own, in which it types the commands that a person
-/// would type, and shows them.
+/// Runs and prints the demo's commands in a temporary state directory, and cleans up when closed.
 final class DemoShell implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
-    private final Path home;
     private final BiFunction<Environment, String[], CommandLine> commandLines;
-    private final boolean keep;
-    private final Optional<DemoStore> lent;
+    private final Path stateRoot;
+    private final Environment environment;
     private final Terminal terminal;
-    private final Map<String, String> variables;
-    private final CountDownLatch away = new CountDownLatch(1);
-    private final ShutdownHook interrupted;
+    private final boolean keep;
+    private final Optional<DemoStore> userStore;
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private final ShutdownHook hook;
+    private long timerStart = System.nanoTime();
+    private boolean printed;
 
-    /// @param lent where backups go instead of the home
+    interface Condition {
+        boolean holds() throws IOException, InterruptedException;
+    }
+
+    private record Output(int exit, String out, String err) {}
+
     DemoShell(
             BiFunction<Environment, String[], CommandLine> commandLines,
             Map<String, String> variables,
             Terminal terminal,
             boolean keep,
-            Optional<DemoStore> lent)
+            Optional<DemoStore> userStore)
             throws IOException {
-        this.home = Files.createTempDirectory("quorate-demo-");
-        this.keep = keep;
         this.commandLines = commandLines;
-        this.lent = lent;
+        this.stateRoot = Files.createTempDirectory("quorate-demo-");
         this.terminal = terminal;
-        this.variables = new HashMap<>(variables);
-        this.variables.put("QUORATE_HOME", home.toString());
-        var narrator = Thread.currentThread();
-        this.interrupted = ShutdownHook.of(() -> breakOff(narrator));
+        this.keep = keep;
+        this.userStore = userStore;
+        var demoVariables = new HashMap<>(variables);
+        demoVariables.put("QUORATE_HOME", stateRoot.toString());
+        this.environment =
+                new Environment(
+                        demoVariables,
+                        false,
+                        new BufferedReader(Reader.nullReader()),
+                        InstantSource.system());
+        var demoThread = Thread.currentThread();
+        this.hook = ShutdownHook.of(() -> abort(demoThread));
     }
 
-    /// Members outlive whoever started them, so whoever tells the story has to end them first.
-    private void breakOff(Thread narrator) {
-        terminal.note("interrupted: putting the demonstration away");
-        narrator.interrupt();
+    /// Interrupts the demo and waits for its cleanup, because members outlive this process.
+    private void abort(Thread demoThread) {
+        terminal.note("Interrupted; cleaning up");
+        demoThread.interrupt();
         try {
-            if (!away.await(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
-                terminal.note("warning: members may still run in " + home);
+            if (!closed.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+                terminal.note("warning: members may still be running in " + stateRoot);
             }
-        } catch (InterruptedException told) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }
 
-    Path home() {
-        return home;
+    AppContext app() {
+        return environment.app();
     }
 
-    Environment environment() {
-        return new Environment(
-                variables, false, new BufferedReader(Reader.nullReader()), InstantSource.system());
+    Terminal terminal() {
+        return terminal;
     }
 
-    /// Types a command, shows it and what it says, and returns its document.
-    JsonNode type(String... arguments) {
-        terminal.note("$ quorate " + String.join(" ", arguments));
-        var command = new ArrayList<>(List.of(arguments));
-        command.addAll(List.of("-o", "json"));
+    void print(String line) {
+        terminal.data(line);
+    }
+
+    void heading(String title) {
+        print((printed ? "\n# " : "# ") + title);
+        printed = true;
+    }
+
+    /// Prints a command and restarts the timer.
+    void command(String line) {
+        print("$ " + line);
+        startTimer();
+    }
+
+    void startTimer() {
+        timerStart = System.nanoTime();
+    }
+
+    /// Prints an outcome with the time since the timer was restarted.
+    void result(String text) {
+        print(
+                "  ✔ %s (%s)"
+                        .formatted(
+                                text,
+                                Text.duration(Duration.ofNanos(System.nanoTime() - timerStart))));
+    }
+
+    /// Runs a `quorate` command without printing its output.
+    void run(String line) {
+        require(line, "", false);
+    }
+
+    /// Runs a `quorate` command and returns its JSON result.
+    JsonNode json(String line) {
+        return JsonFormat.mapper().readTree(require(line, " -o json", false));
+    }
+
+    /// Runs a `quorate` command and prints its result. Warnings do not stop the demo.
+    void show(String line) {
+        require(line, "", true).lines().forEach(row -> print("  " + row));
+    }
+
+    private String require(String line, String hiddenOptions, boolean allowWarnings) {
+        command("quorate " + line);
+        var output = execute(line + hiddenOptions);
+        if (output.exit() == ExitCode.DONE
+                || (allowWarnings && output.exit() == ExitCode.WARNINGS)) {
+            return output.out();
+        }
+        output.err().lines().forEach(error -> terminal.note("    " + error));
+        throw new OperatorException(
+                Failure.FAILED,
+                ErrorCode.DEMO_FAILED,
+                "'quorate %s' exited with code %d".formatted(line, output.exit()),
+                "Only the demo's own clusters in %s were changed.".formatted(stateRoot),
+                "quorate doctor  # checks this machine");
+    }
+
+    private Output execute(String line) {
+        var arguments = line.split(" ");
         var out = new StringWriter();
-        execute(command, new PrintWriter(out));
-        return out.toString().isBlank()
-                ? JsonFormat.mapper().createObjectNode()
-                : JsonFormat.mapper().readTree(out.toString());
-    }
-
-    /// Types a command and shows what it prints.
-    void show(String... arguments) {
-        terminal.note("$ quorate " + String.join(" ", arguments));
-        execute(List.of(arguments), new PrintWriter(new Indented(terminal), true));
-    }
-
-    private void execute(List<String> arguments, PrintWriter out) {
-        var line = arguments.toArray(String[]::new);
+        var err = new StringWriter();
         var exit =
                 commandLines
-                        .apply(environment(), line)
-                        .setOut(out)
-                        .setErr(new PrintWriter(new Indented(terminal), true))
-                        .execute(line);
-        if (exit != ExitCode.DONE) {
-            throw new OperatorException(
-                    Failure.FAILED,
-                    ErrorCode.DEMO_FAILED,
-                    "quorate %s ended with exit code %d"
-                            .formatted(String.join(" ", arguments), exit),
-                    "Only the demonstration's own clusters in %s are touched.".formatted(home),
-                    "read what it says above; quorate doctor looks at this machine");
-        }
+                        .apply(environment, arguments)
+                        .setOut(new PrintWriter(out))
+                        .setErr(new PrintWriter(err))
+                        .execute(arguments);
+        return new Output(exit, out.toString(), err.toString());
     }
 
-    /// Ends what still runs, and removes the home unless it is to be kept.
-    @Override
-    public void close() throws IOException {
-        // What interrupted the story must not interrupt this.
-        Thread.interrupted();
-        try {
-            putAway();
-        } finally {
-            away.countDown();
-            interrupted.close();
-        }
-    }
-
-    private void putAway() throws IOException {
-        if (keep) {
-            terminal.note("Kept: QUORATE_HOME=%s quorate cluster list".formatted(home));
-            return;
-        }
-        var app = environment().app();
-        for (var name : app.stateDirectory().clusters()) {
-            var destroy = new String[] {"cluster", "destroy", name, "--confirm", name};
-            var said = new StringWriter();
-            var exit =
-                    commandLines
-                            .apply(environment(), destroy)
-                            .setOut(new PrintWriter(Writer.nullWriter()))
-                            .setErr(new PrintWriter(said, true))
-                            .execute(destroy);
-            if (exit != ExitCode.DONE) {
-                said.toString().lines().forEach(terminal::note);
-                terminal.note("warning: members of %s may still run in %s".formatted(name, home));
-                return;
-            }
-            giveBack(name, app.stateDirectory().cluster(name).orElseThrow().record().uid());
-        }
-        delete(home);
-    }
-
-    private void giveBack(String cluster, String uid) {
-        if (lent.isEmpty()) {
-            return;
-        }
-        try {
-            lent.get().clear(cluster, uid);
-        } catch (OperatorException | IOException away) {
-            terminal.note(
-                    "warning: backups of %s may still be in %s: %s"
-                            .formatted(cluster, lent.get().address(), away.getMessage()));
-        }
-    }
-
-    /// Deletes a directory of the demonstration.
+    /// Deletes a directory inside the temporary state directory.
     void delete(Path directory) throws IOException {
-        if (!directory.startsWith(home)) {
-            throw new IllegalArgumentException(directory + " is not the demonstration's");
+        if (!directory.startsWith(stateRoot)) {
+            throw new IllegalArgumentException(directory + " is outside the demo's directory");
         }
+        command("rm -rf " + directory);
         DurableFiles.deleteTree(directory);
     }
 
-    /// What a command says on standard error, moved in.
-    private static final class Indented extends Writer {
-        private final Terminal terminal;
-        private final StringBuilder line = new StringBuilder();
-
-        Indented(Terminal terminal) {
-            this.terminal = terminal;
-        }
-
-        @Override
-        public void write(char[] text, int from, int length) {
-            for (int i = from; i < from + length; i++) {
-                if (text[i] == '\n') {
-                    terminal.note("    " + line);
-                    line.setLength(0);
-                } else {
-                    line.append(text[i]);
-                }
+    /// Polls a condition, and fails the demo if it does not hold in time.
+    static void await(String description, Condition condition)
+            throws IOException, InterruptedException {
+        var start = System.nanoTime();
+        while (!condition.holds()) {
+            if (System.nanoTime() - start > TIMEOUT.toNanos()) {
+                throw new IllegalStateException(
+                        "timed out after %s waiting for %s"
+                                .formatted(Text.duration(TIMEOUT), description));
+            }
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
             }
         }
+    }
 
-        @Override
-        public void flush() {}
+    /// Destroys the clusters and deletes the state directory, unless `--keep` was given.
+    @Override
+    public void close() throws IOException {
+        // The interrupt that ended the demo must not also end the cleanup.
+        Thread.interrupted();
+        try {
+            if (keep) {
+                terminal.next("QUORATE_HOME=%s quorate cluster list".formatted(stateRoot));
+            } else {
+                cleanUp();
+            }
+        } finally {
+            closed.countDown();
+            hook.close();
+        }
+    }
 
-        @Override
-        public void close() {}
+    private void cleanUp() throws IOException {
+        var state = app().stateDirectory();
+        for (var name : state.clusters()) {
+            var output = execute("cluster destroy %1$s --confirm %1$s".formatted(name));
+            if (output.exit() != ExitCode.DONE) {
+                output.err().lines().forEach(terminal::note);
+                terminal.note(
+                        "warning: members of %s may still be running in %s"
+                                .formatted(name, stateRoot));
+                return;
+            }
+            if (userStore.isPresent()) {
+                deleteBackups(
+                        userStore.get(), name, state.cluster(name).orElseThrow().record().uid());
+            }
+        }
+        DurableFiles.deleteTree(stateRoot);
+    }
+
+    private void deleteBackups(DemoStore store, String cluster, String uid) {
+        try {
+            store.clear(cluster, uid);
+        } catch (OperatorException | IOException e) {
+            terminal.note(
+                    "warning: backups of %s may remain in %s: %s"
+                            .formatted(cluster, store.address(), e.getMessage()));
+        }
     }
 }

@@ -10,10 +10,13 @@ import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.IOException;
 
-/// The store that a person lends to the demonstration, and gets back as it was.
+/// A backup store that the user gave to the demo. The demo deletes its own objects afterward and no
+/// others.
 record DemoStore(StoreAddress address) {
-    /// @throws OperatorException [Failure#REFUSED] when something lies where the cluster's backups
-    ///   will be: afterwards nobody could tell it from them
+    /// Checks that the store has no objects under the cluster's prefix.
+    ///
+    /// @throws OperatorException [Failure#REFUSED] if it has any, because cleanup could not tell
+    ///   them from the demo's objects
     void requireFree(String cluster) throws IOException {
         try (var store = Stores.open(address);
                 var objects = store.list(cluster + "/")) {
@@ -21,15 +24,15 @@ record DemoStore(StoreAddress address) {
                 throw new OperatorException(
                         Failure.REFUSED,
                         ErrorCode.STORE_IN_USE,
-                        "there is something in %s/%s already".formatted(address, cluster),
-                        "Nothing was created or changed.",
-                        "lend it another place: --store file:///DIR or s3://BUCKET/PREFIX");
+                        "%s/%s is not empty".formatted(address, cluster),
+                        "Nothing was changed.",
+                        "choose an empty location with --store file:///DIR or --store"
+                                + " s3://BUCKET/PREFIX");
             }
         }
     }
 
-    /// Deletes what a cluster of the demonstration has put there. Whose it is, the folder itself
-    /// has to say.
+    /// Deletes a cluster's objects, but only if the repository's manifest has that cluster's UID.
     void clear(String cluster, String uid) throws IOException {
         try (var store = Stores.open(address)) {
             var card = BackupRepository.open(store, cluster).card();

@@ -1,55 +1,51 @@
 package dev.quorate.cli.demo;
 
-import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.etcd.grpc.ClientTls;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/// Writes all the time, each key once, and keeps account of what etcd has acknowledged. A write
-/// whose answer was lost may have happened or not, and is not counted as either.
+/// Writes a new key every few milliseconds and records the writes that etcd acknowledged. A write
+/// that got no response may or may not have been applied, and is not recorded.
 final class DemoWriter implements AutoCloseable {
-    static final String PREFIX = "demo/";
+    static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    private static final Duration DEADLINE = Duration.ofSeconds(2);
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final long PACE_NANOS = 5_000_000;
+    private static final String PREFIX = "demo/";
+    private static final long INTERVAL_NANOS = 5_000_000;
 
     private final KeyValueClient keys;
     private final Map<String, Long> acknowledged = new ConcurrentSkipListMap<>();
-    private final AtomicLong unknown = new AtomicLong();
+
     private final AtomicLong longestGapNanos = new AtomicLong();
     private final Thread thread;
-    private volatile boolean ended;
+    private volatile boolean stopped;
 
-    DemoWriter(List<Endpoint> endpoints, ClientTls tls) throws EtcdException {
-        this.keys = KeyValueClient.of(endpoints, tls, DEADLINE);
+    DemoWriter(KeyValueClient keys) {
+        this.keys = keys;
         this.thread = Thread.ofVirtual().name("demo-writer").start(this::write);
     }
 
     private void write() {
         long number = 0;
         long last = System.nanoTime();
-        while (!ended) {
+        while (!stopped) {
             var key = "%s%08d".formatted(PREFIX, number++);
             try {
                 acknowledged.put(key, keys.put(key, value(key)));
                 var now = System.nanoTime();
                 longestGapNanos.accumulateAndGet(now - last, Math::max);
                 last = now;
-            } catch (EtcdException lost) {
-                unknown.incrementAndGet();
+            } catch (EtcdException _) {
+                // Expected while the cluster elects a new leader.
             } catch (InterruptedException interrupted) {
                 return;
             }
-            LockSupport.parkNanos(PACE_NANOS);
+            LockSupport.parkNanos(INTERVAL_NANOS);
         }
     }
 
@@ -57,43 +53,21 @@ final class DemoWriter implements AutoCloseable {
         return ("value of " + key).getBytes(StandardCharsets.UTF_8);
     }
 
-    /// Each acknowledged key with the revision at which it was written.
+    /// Returns the revision of each acknowledged key.
     Map<String, Long> acknowledged() {
         return Map.copyOf(acknowledged);
     }
 
-    /// Waits until so many writes are acknowledged.
-    ///
-    /// @throws IllegalStateException when that takes longer than a cluster that works would need
-    void awaitAcknowledged(int writes) throws InterruptedException {
-        var deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (acknowledged.size() < writes) {
-            if (System.nanoTime() > deadline) {
-                throw new IllegalStateException(
-                        "%d of %d writes were acknowledged within %s"
-                                .formatted(acknowledged.size(), writes, PATIENCE));
-            }
-            LockSupport.parkNanos(PACE_NANOS);
-            if (Thread.interrupted()) {
-                throw new InterruptedException();
-            }
-        }
-    }
-
-    long unknown() {
-        return unknown.get();
-    }
-
-    /// The longest time between two acknowledgements.
+    /// Returns the longest time between two acknowledgments.
     Duration longestGap() {
         return Duration.ofNanos(longestGapNanos.get());
     }
 
     @Override
     public void close() {
-        ended = true;
+        stopped = true;
         try {
-            thread.join(DEADLINE.plusSeconds(1));
+            thread.join(TIMEOUT.plusSeconds(1));
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }

@@ -25,26 +25,26 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 
-/// A store that is lent comes back as it was.
+/// The demo deletes only its own objects from a user's store.
 class DemoStoreTest {
     @TempDir Path directory;
 
-    private DemoStore lent;
+    private DemoStore demoStore;
 
     @BeforeEach
-    void somebodyElsesObject() throws Exception {
-        lent = new DemoStore(new StoreAddress.Directory(directory));
+    void createUnrelatedObject() throws Exception {
+        demoStore = new DemoStore(new StoreAddress.Directory(directory));
         put("other/cluster.json");
     }
 
     private void put(String key) throws Exception {
-        try (var store = Stores.open(lent.address())) {
+        try (var store = Stores.open(demoStore.address())) {
             store.put(new ObjectKey(key), ObjectSource.of(new byte[] {1}), PutCondition.IF_ABSENT);
         }
     }
 
     private void claim(String uid) throws Exception {
-        try (var store = Stores.open(lent.address())) {
+        try (var store = Stores.open(demoStore.address())) {
             BackupRepository.open(store, "demo")
                     .claim(
                             new ClusterManifest(
@@ -60,40 +60,40 @@ class DemoStoreTest {
     }
 
     private List<String> keys() throws Exception {
-        try (var store = Stores.open(lent.address());
+        try (var store = Stores.open(demoStore.address());
                 var objects = store.list("")) {
             return objects.map(object -> object.key().text()).toList();
         }
     }
 
     @Test
-    void whatTheDemonstrationHasPutThereGoes() throws Exception {
-        lent.requireFree("demo");
+    void deletesTheDemosObjects() throws Exception {
+        demoStore.requireFree("demo");
         claim("ours");
         put("demo/log/x");
 
-        lent.clear("demo", "ours");
+        demoStore.clear("demo", "ours");
 
         assertThat(keys()).containsExactly("other/cluster.json");
     }
 
     @Test
-    void whatAnotherClusterHasThereStaysAndIsNoPlaceForADemonstration() throws Exception {
+    void keepsAndRefusesRepositoryOfAnotherCluster() throws Exception {
         claim("theirs");
 
-        lent.clear("demo", "ours");
+        demoStore.clear("demo", "ours");
 
         assertThat(keys()).contains("demo/cluster.json");
         assertThatExceptionOfType(OperatorException.class)
-                .isThrownBy(() -> lent.requireFree("demo"))
+                .isThrownBy(() -> demoStore.requireFree("demo"))
                 .satisfies(refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.STORE_IN_USE));
     }
 
     @Test
-    void whatNobodyHasClaimedStays() throws Exception {
+    void keepsObjectsWithoutAManifest() throws Exception {
         put("demo/log/x");
 
-        assertThatCode(() -> lent.clear("demo", "ours")).doesNotThrowAnyException();
+        assertThatCode(() -> demoStore.clear("demo", "ours")).doesNotThrowAnyException();
 
         assertThat(keys()).contains("demo/log/x");
     }
