@@ -146,7 +146,10 @@ class UsageErrorTest {
 
         assertThat(result.exit()).isEqualTo(5);
         assertThat(result.err())
-                .contains("no cluster 'nope'", "Nothing was changed.", "quorate cluster list");
+                .contains(
+                        "cluster \"nope\" not found",
+                        "Nothing was changed.",
+                        "quorate cluster list");
     }
 
     @ParameterizedTest
@@ -169,13 +172,14 @@ class UsageErrorTest {
         assertThat(document(result.out()))
                 .containsEntry("cluster", "dev")
                 .containsEntry("members", List.of("local-1", "local-2", "local-3"))
-                .containsEntry("end", "3 voters serve, each latched to its id")
+                .containsEntry("end", "3/3 members healthy")
                 .extractingByKey("steps")
                 .asInstanceOf(InstanceOfAssertFactories.LIST)
                 .hasSize(9)
                 .last()
                 .asString()
-                .contains("latch dev-3", "voters=3, healthy=3, need=2, tolerate=1");
+                .contains(
+                        "record the member ID of dev-3", "voters=3, healthy=3, need=2, tolerate=1");
     }
 
     @Test

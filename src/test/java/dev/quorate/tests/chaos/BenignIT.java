@@ -171,7 +171,7 @@ class BenignIT {
     }
 
     private static void assertNoMembershipChange(Watched watched) {
-        for (var change : List.of("remove ", "add ", "give ")) {
+        for (var change : List.of("remove ", "add ", "promote ")) {
             assertThat(watched.stepsDoneByAnybody(change)).as(change).isZero();
         }
     }
@@ -219,7 +219,7 @@ class BenignIT {
     private static void awaitGrace(Watched watched) {
         watched.awaitDecision(
                 "a grace",
-                decision -> decision.path("reason").asString("").contains("it is replaced when"));
+                decision -> decision.path("reason").asString("").contains("after a grace period"));
     }
 
     /// A vote may be split and taken again, so that terms are counted from below alone.

@@ -57,8 +57,9 @@ class HealingIT {
                     .containsOnlyOnce("leader")
                     .doesNotContain("learner");
             assertThat(watched.stepsDone("remove ")).isEqualTo(removals + 1);
-            assertThat(watched.history("heal").getLast().path("command").asString())
-                    .contains("the data of %s is gone".formatted(victim.path("name").asString()));
+            assertThat(watched.history("repair").getLast().path("command").asString())
+                    .contains(
+                            "the data of %s is missing".formatted(victim.path("name").asString()));
             writer.awaitProgress();
             System.out.printf(
                     "wiped %s: the writer's longest gap %d ms%n",
@@ -86,7 +87,7 @@ class HealingIT {
     void aFrozenMemberIsLeftAlone() throws Exception {
         watched.awaitWhole();
         var ids = ManagedCluster.each(watched.status(), "id");
-        var operations = watched.history("heal").size();
+        var operations = watched.history("repair").size();
         var process = watched.cluster().process("local-2");
 
         Watched.signal(process.pid(), "STOP");
@@ -95,7 +96,9 @@ class HealingIT {
                     "it is said that the member does not serve",
                     decision ->
                             decision.path("kind").asString().equals("waiting")
-                                    && decision.path("reason").asString().endsWith("to serve"));
+                                    && decision.path("reason")
+                                            .asString()
+                                            .endsWith("to become healthy"));
         } finally {
             Watched.signal(process.pid(), "CONT");
         }
@@ -104,7 +107,7 @@ class HealingIT {
                 "content", decision -> decision.path("kind").asString().equals("healthy"));
 
         assertThat(ManagedCluster.each(watched.status(), "id")).isEqualTo(ids);
-        assertThat(watched.history("heal")).hasSize(operations);
+        assertThat(watched.history("repair")).hasSize(operations);
         assertThat(watched.cluster().process("local-2").pid()).isEqualTo(process.pid());
     }
 
@@ -122,7 +125,7 @@ class HealingIT {
         watched.cluster().wipe("local-3");
         watched.awaitDecision(
                 "it is left alone",
-                decision -> decision.path("reason").asString().contains("is in maintenance by"));
+                decision -> decision.path("reason").asString().contains("is in maintenance until"));
         Awaitility.await("nothing is done for longer than a grace")
                 .during(Watched.GRACE.multipliedBy(3))
                 .atMost(Duration.ofMinutes(1))

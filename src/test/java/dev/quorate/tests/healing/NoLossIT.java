@@ -59,8 +59,8 @@ class NoLossIT {
             disk.setBackTo(older);
 
             watched.awaitHealed(victim.path("id").asString());
-            assertThat(watched.history("heal").getLast().path("command").asString())
-                    .contains("remove " + name, "rolled back: its log ends at entry", "seen at");
+            assertThat(watched.history("repair").getLast().path("command").asString())
+                    .contains("remove " + name, "rolled back: log ends at index", "had applied");
             assertThat(watched.stepsDone("start %s on".formatted(name))).isZero();
             writer.verifyAllPresent(watched.cluster());
         }
@@ -87,7 +87,7 @@ class NoLossIT {
 
         var decision = watched.awaitRefusal("VOLUME_MISSING");
         assertThat(decision.path("reason").asString()).contains("lay on device 8:17");
-        assertThat(decision.path("remedy").asString()).contains("mount it");
+        assertThat(decision.path("remedy").asString()).contains("mount the volume");
         assertThat(ManagedCluster.each(watched.status(), "state")).contains("UNKNOWN");
 
         Files.writeString(disk.record(), record);
@@ -128,7 +128,7 @@ class NoLossIT {
         try {
             var decision = watched.awaitRefusal("DRIFT");
             assertThat(decision.path("reason").asString())
-                    .contains("--max-txn-ops=200 is not asked for");
+                    .contains("--max-txn-ops=200 is not in the spec");
             assertThat(byHand.isAlive()).isTrue();
             watched.here().done("member", "restart", "local-2", "-c", "noloss", "--yes");
         } finally {
@@ -154,7 +154,7 @@ class NoLossIT {
         try {
             watched.awaitDecision(
                     "no quorum",
-                    decision -> decision.path("reason").asString().contains("no quorum yet"));
+                    decision -> decision.path("reason").asString().contains("waiting for quorum"));
             Awaitility.await("nothing is done for longer than a grace")
                     .during(Watched.GRACE.multipliedBy(3))
                     .atMost(Duration.ofMinutes(1))
@@ -183,7 +183,7 @@ class NoLossIT {
         }
         try {
             var refusal = watched.awaitRefusal("QUORUM_UNCONFIRMED");
-            assertThat(refusal.path("reason").asString()).contains("so nothing is done");
+            assertThat(refusal.path("reason").asString()).contains("no action is taken");
             assertThat(refusal.path("remedy").asString())
                     .contains("quorate cluster status -c noloss");
         } finally {

@@ -67,7 +67,8 @@ class NumbersIT {
         here.done("cluster", "resume", "counted", "--yes");
         awaitNumber("quorate_cluster_failure_tolerance{cluster=\"counted\"} 1.0");
         awaitNumber(
-                "quorate_operations_total{cluster=\"counted\",kind=\"heal\",result=\"done\"} 1.0");
+                "quorate_operations_total{cluster=\"counted\",kind=\"repair\",result=\"done\"}"
+                        + " 1.0");
         assertThat(scrape()).doesNotContain("quorate_autopilot_blocked", "state=\"crashed\"");
 
         var lines = daemon.errors().lines().toList();
@@ -83,8 +84,8 @@ class NumbersIT {
                 .filteredOn(line -> line.contains("a look"))
                 .hasSize(2)
                 .satisfiesExactly(
-                        begun -> assertThat(begun).doesNotContain("over: "),
-                        over -> assertThat(over).contains("over: "));
+                        begun -> assertThat(begun).doesNotContain("ended: "),
+                        over -> assertThat(over).contains("ended: "));
     }
 
     @Test

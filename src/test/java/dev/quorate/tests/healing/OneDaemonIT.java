@@ -84,9 +84,10 @@ class OneDaemonIT {
                 "frozen", decision -> decision.path("code").asString().equals("QUORUM_LOST"));
 
         var decision = watched.decision();
-        assertThat(decision.path("reason").asString()).contains("majority-1", "majority-2", "gone");
+        assertThat(decision.path("reason").asString())
+                .contains("majority-1", "majority-2", "missing");
         assertThat(decision.path("remedy").asString()).contains("quorate restore plan -c majority");
-        assertThat(watched.history("heal")).isEmpty();
+        assertThat(watched.history("repair")).isEmpty();
         assertThat(pids(watched)).isEqualTo(survivors);
     }
 

@@ -110,8 +110,8 @@ class TroubleIT {
             watched.here().done("cluster", "resume", "trouble", "--yes");
 
             watched.awaitHealed(victim.path("id").asString());
-            assertThat(watched.history("heal").getLast().path("command").asString())
-                    .contains("is damaged", "crc mismatch");
+            assertThat(watched.history("repair").getLast().path("command").asString())
+                    .contains("is corrupt", "crc mismatch");
             assertThat(asides("local-2")).isPositive();
             writer.awaitProgress();
             writer.verifyAllPresent(watched.cluster());
@@ -149,7 +149,7 @@ class TroubleIT {
                     writeUntil(decision ->
                             decision.path("code").asString("").equals("CRASH_LOOP")
                                     && decision.path("reason").asString().contains("disk full"));
-            assertThat(frozen.path("reason").asString()).contains("MiB are free in");
+            assertThat(frozen.path("reason").asString()).contains("MiB free in");
             assertThat(frozen.path("remedy").asString()).contains("quorate member quarantine list");
             assertThat(stepsButStarts()).isEqualTo(steps);
 
@@ -166,7 +166,7 @@ class TroubleIT {
     private static long stepsButStarts() {
         return watched.stepsDoneByAnybody("")
                 - watched.stepsDoneByAnybody("start ")
-                - watched.stepsDoneByAnybody("latch ");
+                - watched.stepsDoneByAnybody("record ");
     }
 
     @Test
@@ -210,17 +210,17 @@ class TroubleIT {
     void aLearnerThatWasNeverStartedIsTakenBackFromASpareHost() throws Exception {
         var ids = ManagedCluster.each(watched.status(), "id");
         var removed = watched.stepsDone("remove ");
-        var promoted = watched.stepsDoneByAnybody("give ");
+        var promoted = watched.stepsDoneByAnybody("promote ");
         addLearner("https://127.0.0.1:" + addSpareHost());
 
         watched.awaitDecision(
                 "a stray is named",
-                decision -> decision.path("reason").asString("").contains("is a stray"));
+                decision -> decision.path("reason").asString("").contains("unexpected learner"));
         watched.awaitContent();
 
         assertThat(ManagedCluster.each(watched.status(), "id")).isEqualTo(ids);
         assertThat(watched.stepsDone("remove ")).isEqualTo(removed + 1);
-        assertThat(watched.stepsDoneByAnybody("give ")).isEqualTo(promoted);
+        assertThat(watched.stepsDoneByAnybody("promote ")).isEqualTo(promoted);
     }
 
     /// As etcd's guide has it: `member remove`, `member add`, an empty directory, another start.
@@ -237,9 +237,9 @@ class TroubleIT {
 
         watched.awaitDecision(
                 "it is waited for",
-                decision -> decision.path("reason").asString().contains("to serve"));
+                decision -> decision.path("reason").asString().contains("to become healthy"));
         assertThat(watched.awaitRefusal("NOT_SERVING").path("reason").asString())
-                .contains("is no loss");
+                .contains("it is not replaced automatically");
         Watched.signal(byHand.pid(), "CONT");
         watched.awaitWhole();
         var ids = ManagedCluster.each(watched.status(), "id");

@@ -212,7 +212,7 @@ public record Watched(Quorate quorate, ManagedCluster cluster) {
 
     /// How many steps of this kind the daemon has done.
     public long stepsDone(String prefix) {
-        return stepsDone(history("heal"), prefix);
+        return stepsDone(history("repair"), prefix);
     }
 
     /// How many of them anybody has done.

@@ -38,14 +38,14 @@ class AmnesiaIT {
             // Its host is down, data and record out of sight.
             var record = move(record(cluster, "local-3"), third.resolve("record.json"));
             quorate.run("member", "start", "-c", "amnesia")
-                    .expectRefusal(6, "the data of amnesia-1 on local-1 is gone", "Nothing was");
+                    .expectRefusal(6, "amnesia-1 on local-1: its data is missing", "Nothing was");
             quorate.run("cluster", "apply", "-c", "amnesia", "--yes")
                     .expectRefusal(
                             6,
-                            "no quorum",
-                            "the data of amnesia-1, amnesia-2 is gone",
+                            "quorum lost",
+                            "the data of amnesia-1, amnesia-2 is missing",
                             "Nothing was changed.",
-                            "bring back the hosts",
+                            "recover the hosts",
                             "quorate restore plan -c amnesia");
             expectNothingStarted(cluster, List.of("local-1", "local-2", "local-3"));
 
@@ -53,7 +53,7 @@ class AmnesiaIT {
             move(record, record(cluster, "local-3"));
             bringBack(cluster, "local-3", third);
             quorate.run("cluster", "apply", "-c", "amnesia", "--yes")
-                    .expectRefusal(6, "no quorum", "the data of amnesia-1, amnesia-2 is gone");
+                    .expectRefusal(6, "quorum lost", "the data of amnesia-1, amnesia-2 is missing");
             expectNothingStarted(cluster, List.of("local-1", "local-2"));
 
             // With one of the others it is a quorum, and has lost nothing.
@@ -81,7 +81,7 @@ class AmnesiaIT {
             // Wiped 1 and lagging 3 would be a quorum that has seen none of the writes.
             quorate.done("member", "start", "lagging-3", "-c", "lagging");
             quorate.run("member", "start", "lagging-1", "-c", "lagging")
-                    .expectRefusal(6, "its id must not run again", "quorate restore plan");
+                    .expectRefusal(6, "its ID must not be reused", "quorate restore plan");
             // A member without a quorum does not serve its clients at all after a start.
             quorate.run("member", "replace", "lagging-1", "-c", "lagging", "--yes")
                     .expectRefusal(10, "no member of cluster lagging told who its members are");

@@ -25,7 +25,7 @@ class FoundingIT {
         var created = specification("second", taken).toString();
         quorate.run("cluster", "create", "second", "-f", created)
                 .expectRefusal(
-                        6, "holds member first-1 of cluster first", "another data directory");
+                        6, "contains member first-1 of cluster first", "another data directory");
         specification("second", taken.resolveSibling("free"));
         quorate.done("cluster", "create", "second", "-f", created);
 
@@ -43,7 +43,7 @@ class FoundingIT {
                     restored,
                     "--yes"
                 };
-        quorate.run(restore).expectRefusal(6, "holds member first-1 of cluster first");
+        quorate.run(restore).expectRefusal(6, "contains member first-1 of cluster first");
         specification("third", taken.resolveSibling("free-too"));
         quorate.done(restore);
 

@@ -26,10 +26,11 @@ class HeldClusterIT {
         second.expectRefusal(
                 9,
                 "cluster scale 3 -c held by",
-                "(pid %d)".formatted(first.pid()),
-                "has held the cluster since 2",
+                "(pid %d, since 2".formatted(first.pid()),
+                "the cluster is locked",
                 "Nothing was changed.",
-                "or with --wait; or end it: kill " + first.pid());
+                "with --wait",
+                "kill " + first.pid());
         assertThat(shown.path("operation").path("what").asString())
                 .isEqualTo("cluster scale 3 -c held");
 

@@ -41,8 +41,8 @@ class LostDiskIT {
             quorate.run("member", "start", "disk-2", "-c", "disk")
                     .expectRefusal(
                             6,
-                            "the data of disk-2 on local-2 is gone",
-                            "its id must not run again",
+                            "cannot start disk-2 on local-2: its data is missing",
+                            "its ID must not be reused",
                             "Nothing was changed.",
                             "quorate member replace disk-2 -c disk");
             var refusal = quorate.run("member", "start", "local-2", "-c", "disk", "-o", "json");

@@ -103,7 +103,7 @@ class MemberCommandsIT {
                 quorate.run("cluster", "apply", "-c", NAME, "-f", changed.toString(), "--yes")
                         .expect(3);
 
-        assertThat(applied.out()).contains("3 voters serve");
+        assertThat(applied.out()).contains("3/3 members healthy");
         assertThat(applied.err())
                 .contains(
                         "single-1 runs with its old flags: --quota-backend-bytes is ",

@@ -54,9 +54,9 @@ class ResumedOperationIT {
                 .contains("HEALTHY");
         assertThat(quorate.done("ops", "list").out()).contains(id, "CLOSED");
         assertThat(quorate.done("ops", "show", id, "-o", "json").out())
-                .contains("every host was seen empty", "\"state\" : \"CLOSED\"");
+                .contains("all hosts were empty", "\"state\" : \"CLOSED\"");
         assertThat(quorate.run("ops", "resume", id, "--yes").expect(6).err())
-                .contains("has ended: 1 voters serve");
+                .contains("has ended: 1/1 members healthy");
     }
 
     private static String id(String words) {

@@ -271,7 +271,7 @@ class CertsRenewCommandTest {
                 "member quarantine purge local-1 aside-20260101T120000Z-removed --yes"
             })
     void waitOptionWaitsForTheLock(String line) throws Exception {
-        assertThat(runWhileLocked(() -> {}, line).err()).doesNotContain("has held the cluster");
+        assertThat(runWhileLocked(() -> {}, line).err()).doesNotContain("the cluster is locked");
     }
 
     @Test

@@ -16,7 +16,7 @@ import java.time.Instant;
 
 class ClusterHistoryTest {
     private static final String COMMAND = "member stop dev-1 dev-2 dev-3 -c dev " + "x".repeat(40);
-    private static final String RESULT = "refused: to stop dev-1 would leave " + "y".repeat(40);
+    private static final String RESULT = "refused: cannot stop dev-1 because " + "y".repeat(40);
 
     @TempDir Path directory;
 
@@ -36,7 +36,7 @@ class ClusterHistoryTest {
         var table = shell.type("cluster", "history", "dev").out();
         var wide = shell.type("cluster", "history", "dev", "-o", "wide").out();
 
-        assertThat(table).contains("member stop dev-1", "refused: to stop dev-1");
+        assertThat(table).contains("member stop dev-1", "refused: cannot stop");
         assertThat(table.lines())
                 .allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(Text.COLUMNS_MAX));
         assertThat(wide).contains(COMMAND, RESULT);

@@ -129,7 +129,7 @@ class MemberCommandsTest {
             }
             var again = shell.type("member", "add", "-c", NAME, "--dry-run");
 
-            assertThat(again.out()).as(again.err()).contains("Nothing to do: 3 voters serve");
+            assertThat(again.out()).as(again.err()).contains("Nothing to do: 3/3 members healthy");
         }
     }
 
@@ -154,13 +154,13 @@ class MemberCommandsTest {
     @Test
     void anAdditionThatTheDaemonHasEndedAddsNobodyElse() throws IOException {
         try (var _ = serve(3)) {
-            endAdditionAsDaemon("3 voters serve", List.of(new MemberId(1)));
+            endAdditionAsDaemon("3/3 members healthy", List.of(new MemberId(1)));
             var again = shell.type("member", "add", "-c", NAME, "--dry-run");
-            assertThat(again.out()).as(again.err()).contains("Nothing to do: 3 voters serve");
+            assertThat(again.out()).as(again.err()).contains("Nothing to do: 3/3 members healthy");
             assertThat(again.err()).contains("for another one, type it again");
 
             try (var cluster = shell.environment().app().clusters().open(NAME)) {
-                beginAddition(cluster).close("3 voters serve", Instant.now());
+                beginAddition(cluster).close("3/3 members healthy", Instant.now());
             }
             var another = shell.type("member", "add", "-c", NAME, "--dry-run");
             assertThat(another.out()).as(another.err()).contains("steps would be taken");
@@ -175,7 +175,7 @@ class MemberCommandsTest {
 
             var again = shell.type("member", "add", "-c", NAME, "--dry-run");
 
-            assertThat(again.out()).as(again.err()).contains("Nothing to do: 3 voters serve");
+            assertThat(again.out()).as(again.err()).contains("Nothing to do: 3/3 members healthy");
             assertThat(again.err()).doesNotContain("type it again");
         }
     }
@@ -191,7 +191,7 @@ class MemberCommandsTest {
             var first = shell.type(line.split(" "));
             assertThat(first.exit()).as(first.err()).isZero();
             assertThat(first.err())
-                    .containsSubsequence("on local-2 as a learner", "its vote", "remove local-1");
+                    .containsSubsequence("on local-2 as a learner", "to voter", "remove local-1");
             assertThat(spec()).isEqualTo(before);
 
             write(
@@ -234,7 +234,7 @@ class MemberCommandsTest {
 
             assertThat(plan.exit()).as(plan.err()).isZero();
             assertThat(plan.err())
-                    .containsSubsequence("remove local-3", "on local-4 as a learner", "its vote");
+                    .containsSubsequence("remove local-3", "on local-4 as a learner", "to voter");
         }
     }
 
@@ -321,7 +321,7 @@ class MemberCommandsTest {
             var plan = shell.type("cluster", "plan", "-c", NAME);
 
             assertThat(plan.exit()).as(plan.err()).isZero();
-            assertThat(plan.out()).contains("Nothing to do: 1 voters serve");
+            assertThat(plan.out()).contains("Nothing to do: 1/1 members healthy");
             assertThat(plan.err())
                     .contains(
                             "warning: local-1 runs with its old flags: ",

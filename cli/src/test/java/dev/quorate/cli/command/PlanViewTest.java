@@ -30,7 +30,7 @@ class PlanViewTest {
                 .singleElement()
                 .asString()
                 .startsWith("  1. stop dev-1")
-                .endsWith(": it is asked for   [voters 3 healthy 2 need 2 tolerate 0]");
+                .endsWith(": it is asked for   [2/3 healthy, 2 required]");
     }
 
     @Test

@@ -269,7 +269,7 @@ class WhatToTypeNextTest {
                         ReconcileStatus.of(
                                 "refused",
                                 "QUORUM_LOST",
-                                "no quorum",
+                                "quorum lost",
                                 "bring back its hosts",
                                 Instant.EPOCH,
                                 Optional.empty()));
@@ -335,13 +335,14 @@ class WhatToTypeNextTest {
                     new PlanStep.StartMember("local-1", "dev-1", new PlanStep.StartMode.Resume()),
                     Map.of("version", EtcdVersion.DEFAULT.toString()),
                     now);
-            journal.close("1 voters serve", now);
+            journal.close("1/1 members healthy", now);
             // Validating flags would require the etcd binary.
             var spec = cluster.spec().withFlags(Map.of());
             Files.writeString(mended, SpecWriter.yaml(spec));
             cluster.write(spec.withVersion(EtcdVersion.parse("3.5.35")));
         }
-        var putRight = "write version: %s into clusters/dev/".formatted(EtcdVersion.DEFAULT);
+        var putRight =
+                "set version: %s in $QUORATE_HOME/clusters/dev/".formatted(EtcdVersion.DEFAULT);
 
         var applied = shell.type("cluster", "apply", "-c", "dev", "--yes");
         assertThat(applied.exit()).as(applied.err()).isEqualTo(Failure.REFUSED.exitCode());
@@ -378,10 +379,10 @@ class WhatToTypeNextTest {
         var applied = shell.type("cluster", "apply", "-c", "dev", "--yes");
 
         var newest = "a restore would bring back revision 41, of 2026-03-01T11:00:00Z";
-        assertThat(unknown.out()).contains("no quorum", "no backup of it is known here");
-        assertThat(plan.out()).contains("no quorum", newest);
+        assertThat(unknown.out()).contains("quorum lost", "no backup of it is known here");
+        assertThat(plan.out()).contains("quorum lost", newest);
         assertThat(applied.exit()).isEqualTo(6);
-        assertThat(applied.err()).contains("no quorum", newest, "quorate restore plan -c dev");
+        assertThat(applied.err()).contains("quorum lost", newest, "quorate restore plan -c dev");
     }
 
     @ParameterizedTest

@@ -127,13 +127,13 @@ class MetricsServerTest {
 
         assertThat(scrape())
                 .contains(
-                        "quorate_operations_total{cluster=\"dev\",kind=\"heal\",result=\"done\"}"
+                        "quorate_operations_total{cluster=\"dev\",kind=\"repair\",result=\"done\"}"
                                 + " 1.0\n",
-                        "quorate_operations_total{cluster=\"dev\",kind=\"heal\",result=\"refused\"}"
-                                + " 1.0\n",
-                        "quorate_operation_duration_seconds_count{cluster=\"dev\",kind=\"heal\"}"
+                        "quorate_operations_total{cluster=\"dev\",kind=\"repair\",result=\"refused\"}"
+                            + " 1.0\n",
+                        "quorate_operation_duration_seconds_count{cluster=\"dev\",kind=\"repair\"}"
                                 + " 2\n",
-                        "quorate_operation_duration_seconds_sum{cluster=\"dev\",kind=\"heal\"}"
+                        "quorate_operation_duration_seconds_sum{cluster=\"dev\",kind=\"repair\"}"
                                 + " 8.0\n",
                         "quorate_operations_open{cluster=\"dev\"} 0.0\n");
     }

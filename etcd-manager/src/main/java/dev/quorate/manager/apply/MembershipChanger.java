@@ -43,7 +43,7 @@ public final class MembershipChanger {
 
     /// One election timeout. A quorum that commits more slowly is too unreliable for a membership
     /// change, even if monitoring uses a longer timeout.
-    private static final Duration LOOK_DEADLINE = Duration.ofSeconds(1);
+    private static final Duration CONFIRM_DEADLINE = Duration.ofSeconds(1);
 
     /// Shorter than the lock takeover time, so that at most one in-flight call can arrive late.
     private static final Duration CHANGE_DEADLINE = Duration.ofMillis(2_500);
@@ -64,7 +64,7 @@ public final class MembershipChanger {
         }
         var endpoint = Observer.endpoint(asked.get().host().orElseThrow().host());
         try {
-            var list = etcd.members(endpoint, true, LOOK_DEADLINE);
+            var list = etcd.members(endpoint, true, CONFIRM_DEADLINE);
             var difference = difference(list, seen.membership().orElseThrow());
             if (difference.isPresent()) {
                 return new Failed(difference.get());
@@ -98,7 +98,7 @@ public final class MembershipChanger {
     private boolean knows(HostView host, MemberId added) throws InterruptedException {
         try {
             return etcd
-                    .members(Observer.endpoint(host.host()), false, LOOK_DEADLINE)
+                    .members(Observer.endpoint(host.host()), false, CONFIRM_DEADLINE)
                     .members()
                     .stream()
                     .anyMatch(member -> member.id().equals(added));

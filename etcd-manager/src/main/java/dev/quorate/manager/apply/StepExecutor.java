@@ -99,13 +99,13 @@ public record StepExecutor(
                             permission);
             case InstallRestoredData place -> place(place, seen, permission);
             case StartMember start -> start(start, seen, permission);
-            case RecordMemberId latch -> latch(latch, permission);
+            case RecordMemberId recordId -> latch(recordId, permission);
             case StopMember stop -> stop(stop, seen, permission);
-            case QuarantineData aside -> {
+            case QuarantineData quarantine -> {
                 permission.check();
-                var place = hosts.quarantine(host(aside.host()), aside.reason());
-                if (!livesElsewhere(aside, seen)) {
-                    forget(aside.member(), permission);
+                var place = hosts.quarantine(host(quarantine.host()), quarantine.reason());
+                if (!livesElsewhere(quarantine, seen)) {
+                    forget(quarantine.member(), permission);
                 }
                 yield new Applied(
                         place.map(path -> Map.of("quarantine", path.toString())).orElse(Map.of()));
@@ -151,17 +151,17 @@ public record StepExecutor(
 
     /// Returns whether the member's name, and so its certificates, was reused outside Quorate on
     /// another host.
-    private static boolean livesElsewhere(QuarantineData aside, ClusterView seen) {
+    private static boolean livesElsewhere(QuarantineData quarantine, ClusterView seen) {
         return seen.members().stream()
-                        .filter(other -> other.member().name().equals(aside.member()))
+                        .filter(other -> other.member().name().equals(quarantine.member()))
                         .anyMatch(other ->
                                 other.host()
-                                        .map(at -> !at.name().equals(aside.host()))
+                                        .map(at -> !at.name().equals(quarantine.host()))
                                         .orElse(true))
                 || seen.hosts().stream()
-                        .filter(at -> !at.name().equals(aside.host()))
+                        .filter(at -> !at.name().equals(quarantine.host()))
                         .flatMap(at -> at.identity().stream())
-                        .anyMatch(record -> record.member().equals(aside.member()));
+                        .anyMatch(record -> record.member().equals(quarantine.member()));
     }
 
     /// Returns whether no [QuarantineData] step will follow and no other member uses the name.

@@ -23,12 +23,12 @@ final class ActionAges {
     private static final Duration OLD = Duration.ofDays(1);
 
     /// A healthy member that has run this long counts as recovered.
-    private static final Duration WELL = Duration.ofMinutes(10);
+    private static final Duration RECOVERY_TIME = Duration.ofMinutes(10);
 
     private final LongSupplier nanos;
     private final Map<Instant, Long> doneAt = new HashMap<>();
     private final Map<String, Running> running = new HashMap<>();
-    private final Map<String, Long> wellAt = new HashMap<>();
+    private final Map<String, Long> recoveredAt = new HashMap<>();
 
     /// @param since the process's start time, which identifies it
     private record Running(Instant since, long seenAt) {}
@@ -54,36 +54,37 @@ final class ActionAges {
             var known = running.get(host);
             if (known == null || !known.since().equals(since)) {
                 running.put(host, new Running(since, present));
-            } else if (present - known.seenAt() >= WELL.toNanos()
+            } else if (present - known.seenAt() >= RECOVERY_TIME.toNanos()
                     && at.answered().filter(Answered::linearizable).isPresent()) {
-                wellAt.put(host, present);
+                recoveredAt.put(host, present);
             }
         }
     }
 
     /// Returns the state with each action dated relative to the current wall clock time.
-    RemediationState dated(RemediationState vigil, Instant now) {
+    RemediationState dated(RemediationState remediation, Instant now) {
         var counted = new HashSet<Instant>();
         var restarts = new HashMap<String, List<Instant>>();
-        vigil.restarts()
+        remediation
+                .restarts()
                 .forEach((host, times) ->
                         restarts.put(host, dated(times, now, counted, sinceWell(host))));
         var dated =
                 new RemediationState(
-                        vigil.ailments(),
+                        remediation.ailments(),
                         restarts,
-                        vigil.stopped(),
-                        vigil.voters(),
-                        dated(vigil.replacements(), now, counted, OLD.toNanos()),
-                        dated(vigil.additions(), now, counted, OLD.toNanos()),
-                        vigil.orders(),
-                        vigil.applied());
+                        remediation.stopped(),
+                        remediation.voters(),
+                        dated(remediation.replacements(), now, counted, OLD.toNanos()),
+                        dated(remediation.additions(), now, counted, OLD.toNanos()),
+                        remediation.orders(),
+                        remediation.applied());
         doneAt.keySet().retainAll(counted);
         return dated;
     }
 
     private long sinceWell(String host) {
-        var well = wellAt.get(host);
+        var well = recoveredAt.get(host);
         return well == null ? OLD.toNanos() : Math.min(OLD.toNanos(), nanos.getAsLong() - well);
     }
 

@@ -21,8 +21,8 @@ public interface Clock extends InstantSource {
             @Override
             public Instant instant() {
                 var expected = start.plusNanos(nanos() - begun);
-                var told = wall.instant();
-                return wasSet(expected, told) ? expected : told;
+                var actual = wall.instant();
+                return wasSet(expected, actual) ? expected : actual;
             }
 
             @Override
@@ -38,8 +38,8 @@ public interface Clock extends InstantSource {
     }
 
     /// Returns whether the difference is too large to be a normal clock correction.
-    static boolean wasSet(Instant expected, Instant told) {
-        return Duration.between(expected, told).abs().compareTo(Duration.ofSeconds(2)) > 0;
+    static boolean wasSet(Instant expected, Instant actual) {
+        return Duration.between(expected, actual).abs().compareTo(Duration.ofSeconds(2)) > 0;
     }
 
     static Clock of(InstantSource wall) {

@@ -48,7 +48,7 @@ import java.util.TreeSet;
 public final class Cluster implements AutoCloseable {
     private static final int PROBES_MAX = 16;
 
-    private final StateDirectory manager;
+    private final StateDirectory stateDirectory;
     private final FileClusterState state;
     private final ClusterPki pki;
     private final Etcd etcd;
@@ -60,24 +60,24 @@ public final class Cluster implements AutoCloseable {
     public record ClusterPorts(Etcd etcd, Host hosts, FanOut sideBySide, Clock clock) {}
 
     private Cluster(
-            StateDirectory manager,
-            FileClusterState home,
+            StateDirectory stateDirectory,
+            FileClusterState state,
             ClusterPki pki,
             LocalHost hosts,
-            ClusterPorts outside) {
-        this.manager = manager;
-        this.state = home;
+            ClusterPorts ports) {
+        this.stateDirectory = stateDirectory;
+        this.state = state;
         this.pki = pki;
-        this.etcd = outside.etcd();
+        this.etcd = ports.etcd();
         this.hosts = hosts;
-        this.clock = outside.clock();
+        this.clock = ports.clock();
         var known =
                 new SpecCache(
-                        home.specFile(),
-                        file -> new SpecReader(manager.store()).readOwn(file).orThrow());
+                        state.specFile(),
+                        file -> new SpecReader(stateDirectory.store()).readOwn(file).orThrow());
         this.context =
                 new ClusterContext(
-                        home,
+                        state,
                         new ClusterContext.Subject() {
                             @Override
                             public ClusterSpec spec() throws IOException {
@@ -86,12 +86,12 @@ public final class Cluster implements AutoCloseable {
 
                             @Override
                             public String managerUid() throws IOException {
-                                return manager.managerUid(home);
+                                return stateDirectory.managerUid(state);
                             }
                         },
                         etcd,
-                        outside.hosts(),
-                        outside.sideBySide(),
+                        ports.hosts(),
+                        ports.sideBySide(),
                         MemberCertificates.from(pki),
                         clock);
     }
@@ -103,25 +103,27 @@ public final class Cluster implements AutoCloseable {
     public record Request(Intent intent, String what, String person, Duration timeout) {}
 
     /// Opens a cluster without contacting its members.
-    public static Cluster open(StateDirectory manager, FileClusterState home, InstantSource clock)
+    public static Cluster open(
+            StateDirectory stateDirectory, FileClusterState state, InstantSource clock)
             throws IOException {
-        var pki = ClusterPki.open(home.pki());
-        var hosts = new LocalHost(manager.root(), clock);
-        var outside =
+        var pki = ClusterPki.open(state.pki());
+        var hosts = new LocalHost(stateDirectory.root(), clock);
+        var ports =
                 new ClusterPorts(
                         new GrpcEtcd(tls(pki)), hosts, FanOut.threads(PROBES_MAX), Clock.of(clock));
-        return new Cluster(manager, home, pki, hosts, outside);
+        return new Cluster(stateDirectory, state, pki, hosts, ports);
     }
 
     /// Opens a cluster with the given external dependencies.
-    public static Cluster open(StateDirectory manager, FileClusterState home, ClusterPorts outside)
+    public static Cluster open(
+            StateDirectory stateDirectory, FileClusterState state, ClusterPorts ports)
             throws IOException {
         return new Cluster(
-                manager,
-                home,
-                ClusterPki.open(home.pki()),
-                new LocalHost(manager.root(), outside.clock()),
-                outside);
+                stateDirectory,
+                state,
+                ClusterPki.open(state.pki()),
+                new LocalHost(stateDirectory.root(), ports.clock()),
+                ports);
     }
 
     /// Returns the client certificate that Quorate uses to connect to the members.
@@ -132,7 +134,7 @@ public final class Cluster implements AutoCloseable {
 
     /// Returns the daemon that currently runs for this state directory, if any.
     public Optional<Holder> daemon() throws IOException {
-        return manager.watch().holder(Role.LEADER);
+        return stateDirectory.watch().holder(Role.LEADER);
     }
 
     public String name() {
@@ -241,8 +243,8 @@ public final class Cluster implements AutoCloseable {
 
     private static Optional<String> nameOf(PlanStep step, MemberId id) {
         return switch (step) {
-            case PlanStep.RecordMemberId latch when latch.id().equals(id) ->
-                    Optional.of(latch.member());
+            case PlanStep.RecordMemberId recordId when recordId.id().equals(id) ->
+                    Optional.of(recordId.member());
             case PlanStep.RemoveMember remove when remove.id().equals(id) ->
                     Optional.of(remove.member());
             case PlanStep.PromoteLearner promote when promote.id().equals(id) ->
@@ -267,11 +269,11 @@ public final class Cluster implements AutoCloseable {
         return lock(role, what, person, Duration.ZERO);
     }
 
-    /// @param patience how long to wait for another command
-    public HeldLock lock(Role role, String what, String person, Duration patience)
+    /// @param lockTimeout how long to wait for another command
+    public HeldLock lock(Role role, String what, String person, Duration lockTimeout)
             throws IOException {
         try {
-            return state.locks().claim(role, what, person, patience);
+            return state.locks().claim(role, what, person, lockTimeout);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new OperatorException(
@@ -286,17 +288,17 @@ public final class Cluster implements AutoCloseable {
 
     /// Runs an operation, or resumes it if it was interrupted.
     ///
-    /// @param hold the [Role#OPERATION] lock, taken before the spec was changed
+    /// @param lock the [Role#OPERATION] lock, taken before the spec was changed
     /// @param binaries the binaries of the version in the spec
-    /// @param rebuilt the restored data; empty for other operations
+    /// @param restoredData the restored data; empty for other operations
     public OperationReport run(
             Request request,
-            HeldLock hold,
+            HeldLock lock,
             EtcdBinaries binaries,
-            Optional<RestoredData> rebuilt,
+            Optional<RestoredData> restoredData,
             OperationListener listener)
             throws IOException, InterruptedException {
-        return context.run(request, hold, binaries, rebuilt, listener);
+        return context.run(request, lock, binaries, restoredData, listener);
     }
 
     @Override

@@ -113,14 +113,14 @@ public record ClusterContext(
 
     /// Runs an operation, or resumes it if it was interrupted.
     ///
-    /// @param hold the [Role#OPERATION] lock, taken before the spec was changed
+    /// @param lock the [Role#OPERATION] lock, taken before the spec was changed
     /// @param binaries the binaries of the version in the spec
-    /// @param rebuilt the restored data; empty for other operations
+    /// @param restoredData the restored data; empty for other operations
     public OperationReport run(
             Request request,
-            HeldLock hold,
+            HeldLock lock,
             EtcdBinaries binaries,
-            Optional<RestoredData> rebuilt,
+            Optional<RestoredData> restoredData,
             OperationListener listener)
             throws IOException, InterruptedException {
         var spec = spec();
@@ -129,22 +129,22 @@ public record ClusterContext(
         var past = past(indexes);
         var owner = owner();
         var observer = observer(spec);
-        var patience = new ProbeTimeout(request.intent());
+        var probeTimeout = new ProbeTimeout(request.intent());
         var steady = clock.steady();
         var begun = steady.instant();
-        var opened = open(request, spec, hold);
+        var opened = open(request, spec, lock);
         try {
             return conductor(
                             spec,
                             () -> {
-                                var view = observer.observe(spec, owner, patience.deadline());
-                                patience.saw(view);
+                                var view = observer.observe(spec, owner, probeTimeout.deadline());
+                                probeTimeout.saw(view);
                                 remember(indexes, view);
                                 return view;
                             },
-                            Turn.of(hold),
+                            Turn.of(lock),
                             binaries,
-                            rebuilt,
+                            restoredData,
                             steady,
                             listener)
                     .report(
@@ -170,10 +170,10 @@ public record ClusterContext(
 
     /// Begins an operation or resumes the interrupted one. A different number of voters makes it a
     /// new operation.
-    Opened open(Request request, ClusterSpec spec, HeldLock hold) throws IOException {
+    Opened open(Request request, ClusterSpec spec, HeldLock lock) throws IOException {
         // An operation opened after losing the lock would later be resumed and override newer
         // requests.
-        hold.check();
+        lock.check();
         var journal = records.journal();
         var unfinished = journal.open();
         var members = Optional.of(spec.members()).filter(_ -> request.intent().sizes());
@@ -184,18 +184,18 @@ public record ClusterContext(
                                 founds(operation.intent())
                                         || operation.members().isEmpty()
                                         || operation.members().equals(members));
-        supersede(journal, unfinished.filter(operation -> resumed.isEmpty()), request, hold);
+        supersede(journal, unfinished.filter(operation -> resumed.isEmpty()), request, lock);
         var openedAt = resumed.map(Operation::openedAt).orElse(clock.instant());
         return new Opened(
                 resumed.isPresent()
-                        ? journal.resume(resumed.get(), hold.epoch(), request.person())
+                        ? journal.resume(resumed.get(), lock.epoch(), request.person())
                         : journal.begin(
                                 journal.nextId(request.intent(), openedAt),
                                 request.intent(),
                                 members,
                                 request.person(),
                                 request.what(),
-                                hold.epoch(),
+                                lock.epoch(),
                                 openedAt),
                 openedAt);
     }
@@ -203,17 +203,17 @@ public record ClusterContext(
     /// @param steady the clock for timeouts; certificates use the wall clock
     OperationRunner conductor(
             ClusterSpec spec,
-            OperationRunner.ViewSupplier eyes,
+            OperationRunner.ViewSupplier views,
             Turn turn,
             EtcdBinaries binaries,
-            Optional<RestoredData> rebuilt,
+            Optional<RestoredData> restoredData,
             Clock steady,
             OperationListener listener)
             throws IOException {
         var record = records.record();
         return new OperationRunner(
                 spec,
-                eyes,
+                views,
                 new StepExecutor(
                         spec,
                         new IdentityTemplate(subject.managerUid(), record.name(), record.uid()),
@@ -221,7 +221,7 @@ public record ClusterContext(
                         hosts,
                         certificates,
                         binaries,
-                        rebuilt,
+                        restoredData,
                         clock),
                 turn,
                 steady,
@@ -271,13 +271,13 @@ public record ClusterContext(
     /// Closes an interrupted operation that differs from the request. The new operation observes
     /// any partial changes and completes or reverts them.
     private void supersede(
-            Journal journal, Optional<Operation> unfinished, Request request, HeldLock hold)
+            Journal journal, Optional<Operation> unfinished, Request request, HeldLock lock)
             throws IOException {
         if (unfinished.isEmpty()) {
             return;
         }
         requireFree(request.intent());
-        journal.resume(unfinished.get(), hold.epoch(), request.person())
+        journal.resume(unfinished.get(), lock.epoch(), request.person())
                 .close("superseded by: " + request.what(), clock.instant());
     }
 

@@ -50,22 +50,22 @@ public final class ClusterReconciler implements AutoCloseable {
     private final Binaries binaries;
     private final InstantSource clock;
     private final LongSupplier nanos;
-    private final ConditionTracker memory;
-    private final EventRecorder notes;
+    private final ConditionTracker tracker;
+    private final EventRecorder events;
     private final ActionAges ages;
-    private final FailureBackoff setback;
-    private final InterruptedOperations unfinished;
-    private PollInterval pace = PollInterval.FIRST;
+    private final FailureBackoff backoff;
+    private final InterruptedOperations interrupted;
+    private PollInterval pollInterval = PollInterval.FIRST;
     private String journalStamp = "";
     private List<Operation> operations = List.of();
     private JournalSummary journal = JournalSummary.of(List.of());
-    private @Nullable Sight sight;
-    private @Nullable Long unwellSince;
+    private @Nullable Sight cachedObserver;
+    private @Nullable Long degradedSince;
     private @Nullable Long withoutQuorumSince;
 
     /// The recovery point as reported when quorum was lost. It is cached because the archiver may
     /// still flush data, and a changed message would be logged as a new event.
-    private String kept = "";
+    private String recoveryPoint = "";
 
     private record Sight(ClusterSpec spec, Observer observer) {}
 
@@ -101,31 +101,31 @@ public final class ClusterReconciler implements AutoCloseable {
             Binaries binaries,
             InstantSource clock,
             LongSupplier nanos,
-            ConditionTracker memory,
-            EventRecorder notes) {
+            ConditionTracker tracker,
+            EventRecorder events) {
         this.cluster = cluster;
         this.watch = watch;
         this.binaries = binaries;
         this.clock = clock;
         this.nanos = nanos;
-        this.memory = memory;
-        this.notes = notes;
+        this.tracker = tracker;
+        this.events = events;
         this.ages = new ActionAges(nanos);
-        this.setback = new FailureBackoff(nanos);
-        this.unfinished = new InterruptedOperations(cluster.records(), clock, nanos);
+        this.backoff = new FailureBackoff(nanos);
+        this.interrupted = new InterruptedOperations(cluster.records(), clock, nanos);
     }
 
-    /// @param works its connections are closed with the reconciler
-    public static ClusterReconciler over(ClusterContext works, Watch watch, Binaries binaries)
+    /// @param context its connections are closed with the reconciler
+    public static ClusterReconciler over(ClusterContext context, Watch watch, Binaries binaries)
             throws IOException {
         return new ClusterReconciler(
-                works,
+                context,
                 watch,
                 binaries,
-                works.clock(),
-                works.clock()::nanos,
-                ConditionTracker.of(works.records(), works.clock()::nanos),
-                EventRecorder.of(works.records(), watch.listener()));
+                context.clock(),
+                context.clock()::nanos,
+                ConditionTracker.of(context.records(), context.clock()::nanos),
+                EventRecorder.of(context.records(), watch.listener()));
     }
 
     /// Observes the cluster once and acts on the result.
@@ -135,8 +135,8 @@ public final class ClusterReconciler implements AutoCloseable {
         watch.check();
         var state = cluster.record().state();
         if (state != State.ACTIVE) {
-            notes.standing(List.of(), clock.instant());
-            notes.waiting(
+            events.standing(List.of(), clock.instant());
+            events.waiting(
                     switch (state) {
                         case BOOTSTRAPPING -> "the cluster has not finished bootstrapping";
                         case DESTROYING -> "the cluster is being destroyed";
@@ -145,37 +145,37 @@ public final class ClusterReconciler implements AutoCloseable {
                     },
                     clock.instant(),
                     Optional.empty());
-            return pace.untilNext(true, watch.clusters());
+            return pollInterval.untilNext(true, watch.clusters());
         }
         readJournal();
         var written = cluster.spec();
         var spec = onItsEtcd(written);
         var view = look(spec);
         readJournal();
-        var counsel = decide(written, spec, view);
-        var decision = counsel.next();
-        var whole = decision instanceof Converged;
-        unwellSince = whole ? null : orNow(unwellSince);
+        var result = decide(written, spec, view);
+        var decision = result.next();
+        var healthy = decision instanceof Converged;
+        degradedSince = healthy ? null : orNow(degradedSince);
         var resumed =
-                unfinished.next(
+                interrupted.next(
                         operations,
                         left -> decision instanceof Proceed && standing(left.id()).isPresent());
         // Keep the previous reports during an active wait, because they depend on its outcome.
         if (!(decision instanceof Wait wait) || wait.idle()) {
-            counsel.standing().ifPresent(all -> notes.standing(all, clock.instant()));
+            result.standing().ifPresent(all -> events.standing(all, clock.instant()));
         }
         if (resumed.isEmpty() && !(decision instanceof Proceed)) {
-            setback.over();
+            backoff.over();
             note(decision);
-            return pace.untilNext(whole, watch.clusters());
+            return pollInterval.untilNext(healthy, watch.clusters());
         }
-        if (unfinished.left().isPresent()) {
-            return outdated(spec) ? Duration.ZERO : leave(unfinished.left().get());
+        if (interrupted.left().isPresent()) {
+            return outdated(spec) ? Duration.ZERO : leave(interrupted.left().get());
         }
         var standing = aim(decision, resumed).flatMap(this::standing);
         if (standing.isPresent()) {
             say(standing.get());
-            return pace.untilNext(false, watch.clusters());
+            return pollInterval.untilNext(false, watch.clusters());
         }
         return act(spec, decision, resumed);
     }
@@ -195,22 +195,22 @@ public final class ClusterReconciler implements AutoCloseable {
     }
 
     private Optional<OperatorException> standing(String aim) {
-        return setback.standing(aim, memory.ailments());
+        return backoff.standing(aim, tracker.ailments());
     }
 
     /// Records an error that aborted a round.
     public void say(OperatorException problem) throws IOException {
-        notes.refused(problem.code().name(), problem.problem(), problem.remedy(), clock.instant());
+        events.refused(problem.code().name(), problem.problem(), problem.remedy(), clock.instant());
     }
 
     private ClusterView look(ClusterSpec spec) throws IOException, InterruptedException {
-        memory.recall();
+        tracker.recall();
         var begun = nanos.getAsLong();
-        var view = observer(spec).observe(spec, cluster.owner(), pace.deadline());
+        var view = observer(spec).observe(spec, cluster.owner(), pollInterval.deadline());
         var took = Duration.ofNanos(nanos.getAsLong() - begun);
-        pace = pace.after(view, took);
+        pollInterval = pollInterval.after(view, took);
         watch.listener().looked(spec, view, took);
-        memory.see(view);
+        tracker.see(view);
         ages.see(view);
         var quorum =
                 view.quorum().held()
@@ -224,10 +224,10 @@ public final class ClusterReconciler implements AutoCloseable {
     }
 
     private Observer observer(ClusterSpec spec) {
-        var known = sight;
+        var known = cachedObserver;
         if (known == null || !known.spec().equals(spec)) {
             known = new Sight(spec, cluster.observer(spec));
-            sight = known;
+            cachedObserver = known;
         }
         return known.observer();
     }
@@ -254,19 +254,19 @@ public final class ClusterReconciler implements AutoCloseable {
     /// spec file.
     private PlanResult decide(ClusterSpec written, ClusterSpec spec, ClusterView view)
             throws IOException {
-        var counsel = decide(spec, view);
+        var result = decide(spec, view);
         if (written.equals(spec)) {
-            return counsel;
+            return result;
         }
         var other = decide(written, view);
-        var acts = counsel.next() instanceof Proceed || other.next() instanceof Proceed;
-        return new PlanResult(acts ? counsel.next() : other.next(), other.standing());
+        var acts = result.next() instanceof Proceed || other.next() instanceof Proceed;
+        return new PlanResult(acts ? result.next() : other.next(), other.standing());
     }
 
     private PlanResult decide(ClusterSpec spec, ClusterView view) throws IOException {
         var now = clock.instant();
         // An election gets its full timeout, even if the cluster has been degraded for days.
-        var since = withoutQuorumSince == null ? unwellSince : withoutQuorumSince;
+        var since = withoutQuorumSince == null ? degradedSince : withoutQuorumSince;
         var begun = since == null ? now : now.minus(Duration.ofNanos(nanos.getAsLong() - since));
         var history = recallOf("", new Intent.Repair(), begun, begun).with(List.of(), now);
         return new Planner().advise(spec, view, history, now);
@@ -274,7 +274,7 @@ public final class ClusterReconciler implements AutoCloseable {
 
     private Recall recallOf(String id, Intent intent, Instant openedAt, Instant begun)
             throws IOException {
-        var past = new HistoryBuilder(journal, memory.indexes(), cluster.record().incarnation());
+        var past = new HistoryBuilder(journal, tracker.indexes(), cluster.record().incarnation());
         return (written, now) -> {
             var history =
                     past.with(
@@ -283,7 +283,7 @@ public final class ClusterReconciler implements AutoCloseable {
                             openedAt,
                             begun,
                             written,
-                            memory.ailments(),
+                            tracker.ailments(),
                             cluster.records().orders());
             return history.with(ages.dated(history.vigil(), now)).unattended();
         };
@@ -291,22 +291,22 @@ public final class ClusterReconciler implements AutoCloseable {
 
     private Duration act(ClusterSpec spec, Decision decision, Optional<Operation> resumed)
             throws IOException, InterruptedException {
-        var programs = binaries.of(spec.version());
-        var holder = unfinished.holder();
+        var etcdBinaries = binaries.of(spec.version());
+        var holder = interrupted.holder();
         if (holder.isPresent()) {
             return giveWay(holder.get());
         }
-        try (var hold = take(resumed)) {
+        try (var lock = take(resumed)) {
             if (outdated(spec)) {
                 return Duration.ZERO;
             }
             var request = request(decision, resumed);
-            if (!setback.happened()) {
-                notes.acting(request.what(), clock.instant());
+            if (!backoff.happened()) {
+                events.acting(request.what(), clock.instant());
             }
             var wanted = resumed.flatMap(Operation::members).map(spec::withMembers).orElse(spec);
-            var ended = run(spec, wanted, request, hold, programs);
-            unfinished.taken();
+            var ended = run(spec, wanted, request, lock, etcdBinaries);
+            interrupted.taken();
             // Do not report the cluster as healthy yet. The next round may find other problems.
             if (ended.end().filter(end -> !(end instanceof Converged)).isPresent()) {
                 note(ended.end().get());
@@ -316,9 +316,9 @@ public final class ClusterReconciler implements AutoCloseable {
             if (busy.failure() != Failure.BUSY || busy.code() == ErrorCode.LOCK_LOST) {
                 throw busy;
             }
-            return pace.untilNext(false, watch.clusters());
+            return pollInterval.untilNext(false, watch.clusters());
         } finally {
-            memory.writeIndexes();
+            tracker.writeIndexes();
         }
     }
 
@@ -338,21 +338,21 @@ public final class ClusterReconciler implements AutoCloseable {
     }
 
     private Duration giveWay(Holder holder) throws IOException {
-        notes.waiting(
+        events.waiting(
                 "waiting for the cluster lock, held by %2$s (%1$s)"
                         .formatted(holder.what(), holder.person()),
                 clock.instant(),
                 Optional.empty());
-        return pace.untilNext(false, watch.clusters());
+        return pollInterval.untilNext(false, watch.clusters());
     }
 
     private Duration leave(Operation operation) throws IOException {
-        notes.waiting(
+        events.waiting(
                 "resuming an interrupted operation in a few seconds: %s (started by %s)"
                         .formatted(operation.command(), operation.person()),
                 clock.instant(),
                 Optional.empty());
-        return pace.untilNext(false, watch.clusters());
+        return pollInterval.untilNext(false, watch.clusters());
     }
 
     private static Request request(Decision decision, Optional<Operation> resumed) {
@@ -372,24 +372,24 @@ public final class ClusterReconciler implements AutoCloseable {
             ClusterSpec spec,
             ClusterSpec wanted,
             Request request,
-            HeldLock hold,
-            EtcdBinaries programs)
+            HeldLock lock,
+            EtcdBinaries etcdBinaries)
             throws IOException, InterruptedException {
-        var opened = cluster.open(request, wanted, hold);
+        var opened = cluster.open(request, wanted, lock);
         readJournal();
         var steady = cluster.clock().steady();
-        var conductor =
+        var runner =
                 cluster.conductor(
                         wanted,
                         () -> look(spec),
-                        turn(hold, request.intent(), steady),
-                        programs,
+                        turn(lock, request.intent(), steady),
+                        etcdBinaries,
                         Optional.empty(),
                         steady,
                         new LoggingOperationListener(cluster.name()));
         try {
             var ended =
-                    conductor.run(
+                    runner.run(
                             opened.writer(),
                             recallOf(
                                     opened.writer().id(),
@@ -397,20 +397,20 @@ public final class ClusterReconciler implements AutoCloseable {
                                     opened.at(),
                                     steady.instant()),
                             steady.instant().plus(request.timeout()));
-            setback.over();
+            backoff.over();
             return ended;
         } catch (OperatorException problem) {
-            setback.met(opened.writer(), problem, memory.ailments());
+            backoff.met(opened.writer(), problem, tracker.ailments());
             throw problem;
         }
     }
 
-    private Turn turn(HeldLock hold, Intent intent, Clock steady) {
+    private Turn turn(HeldLock lock, Intent intent, Clock steady) {
         return new Turn() {
             @Override
             public void check() throws IOException {
                 watch.check();
-                hold.check();
+                lock.check();
             }
 
             @Override
@@ -421,7 +421,7 @@ public final class ClusterReconciler implements AutoCloseable {
                 return watch.stopping()
                         || Clock.wasSet(steady.instant(), clock.instant())
                         || cluster.records().locks().claimant(Role.OPERATION).isPresent()
-                        || (!(intent instanceof Intent.Repair) && unfinished.heldBack());
+                        || (!(intent instanceof Intent.Repair) && interrupted.heldBack());
             }
 
             @Override
@@ -431,7 +431,7 @@ public final class ClusterReconciler implements AutoCloseable {
 
             @Override
             public int failuresMax() {
-                return setback.happened() ? 1 : OperationRunner.FAILURES_MAX;
+                return backoff.happened() ? 1 : OperationRunner.FAILURES_MAX;
             }
         };
     }
@@ -439,15 +439,15 @@ public final class ClusterReconciler implements AutoCloseable {
     private void note(Decision decision) throws IOException {
         var now = clock.instant();
         var lost = decision instanceof Refuse refuse && refuse.code() == ErrorCode.QUORUM_LOST;
-        kept = !lost ? "" : kept.isEmpty() ? kept() : kept;
+        recoveryPoint = !lost ? "" : recoveryPoint.isEmpty() ? kept() : recoveryPoint;
         switch (decision) {
-            case Converged(var reason) -> notes.healthy(reason, now);
+            case Converged(var reason) -> events.healthy(reason, now);
             case Wait(var reason, var deadline, var idle) when idle ->
-                    notes.waiting(reason, now, Optional.of(deadline));
-            case Wait(var reason, var deadline, var _) -> notes.awaiting(reason, now, deadline);
+                    events.waiting(reason, now, Optional.of(deadline));
+            case Wait(var reason, var deadline, var _) -> events.awaiting(reason, now, deadline);
             case Refuse(var code, var hazard, var remedy, var _) ->
-                    notes.refused(code.name(), hazard + kept, remedy, now);
-            case Proceed proceed -> notes.acting(proceed.step().summary(), now);
+                    events.refused(code.name(), hazard + recoveryPoint, remedy, now);
+            case Proceed proceed -> events.acting(proceed.step().summary(), now);
         }
     }
 

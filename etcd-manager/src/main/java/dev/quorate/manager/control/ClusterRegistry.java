@@ -41,13 +41,14 @@ import java.util.stream.Stream;
 public final class ClusterRegistry {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterRegistry.class);
 
-    private final StateDirectory home;
+    private final StateDirectory stateDirectory;
     private final InstantSource clock;
     private final RandomGenerator ids;
 
     /// @param ids a secure random source, because incarnations keep old members out of new clusters
-    public ClusterRegistry(StateDirectory home, InstantSource clock, RandomGenerator ids) {
-        this.home = home;
+    public ClusterRegistry(
+            StateDirectory stateDirectory, InstantSource clock, RandomGenerator ids) {
+        this.stateDirectory = stateDirectory;
         this.clock = clock;
         this.ids = ids;
     }
@@ -55,16 +56,17 @@ public final class ClusterRegistry {
     /// @throws OperatorException [Failure#NOT_FOUND] if the cluster does not exist
     public Cluster open(String name) throws IOException {
         var known =
-                home.cluster(name)
+                stateDirectory
+                        .cluster(name)
                         .orElseThrow(() ->
                                 new OperatorException(
                                         Failure.NOT_FOUND,
                                         ErrorCode.NO_SUCH_CLUSTER,
                                         "cluster \"%s\" not found in %s"
-                                                .formatted(name, home.root()),
+                                                .formatted(name, stateDirectory.root()),
                                         "Nothing was changed.",
                                         "quorate cluster list"));
-        return Cluster.open(home, known, clock);
+        return Cluster.open(stateDirectory, known, clock);
     }
 
     /// Returns the cluster whose backups a name refers to. While a restore under the same name is
@@ -77,7 +79,7 @@ public final class ClusterRegistry {
         }
         var before = Optional.<FileClusterState>empty();
         var latest = Instant.MIN;
-        for (var retired : home.retired(known.name())) {
+        for (var retired : stateDirectory.retired(known.name())) {
             var created = retired.record().createdAt();
             if (created.isAfter(latest) && !neverServed(retired)) {
                 before = Optional.of(retired);
@@ -88,7 +90,7 @@ public final class ClusterRegistry {
             return known;
         }
         known.close();
-        return Cluster.open(home, before.get(), clock);
+        return Cluster.open(stateDirectory, before.get(), clock);
     }
 
     /// Returns whether the cluster is a restore of a predecessor with the same name that never
@@ -110,7 +112,7 @@ public final class ClusterRegistry {
     ///   stopped members
     public List<ClusterSpec> specifications() throws IOException {
         var specs = new ArrayList<ClusterSpec>();
-        for (var name : home.clusters()) {
+        for (var name : stateDirectory.clusters()) {
             try {
                 specification(name).ifPresent(specs::add);
             } catch (OperatorException unreadable) {
@@ -136,14 +138,15 @@ public final class ClusterRegistry {
     /// because a cluster with an unreadable spec cannot start its own.
     public List<ClusterSpec> readableSpecifications() throws IOException {
         return Stream.concat(
-                        home.clusters().stream().flatMap(name -> ifReadable(name).stream()),
+                        stateDirectory.clusters().stream()
+                                .flatMap(name -> ifReadable(name).stream()),
                         drilling().stream())
                 .toList();
     }
 
     private List<ClusterSpec> drilling() throws IOException {
         var specs = new ArrayList<ClusterSpec>();
-        for (var drill : home.drilling()) {
+        for (var drill : stateDirectory.drilling()) {
             try {
                 specs.addAll(new ClusterRegistry(drill, clock, ids).readableSpecifications());
             } catch (IOException | UncheckedIOException | NoSuchElementException over) {
@@ -154,10 +157,13 @@ public final class ClusterRegistry {
     }
 
     private Optional<ClusterSpec> specification(String name) throws IOException {
-        var cluster = home.cluster(name).orElseThrow();
+        var cluster = stateDirectory.cluster(name).orElseThrow();
         return cluster.record().state() == State.DESTROYED
                 ? Optional.empty()
-                : Optional.of(new SpecReader(home.store()).readOwn(cluster.specFile()).orThrow());
+                : Optional.of(
+                        new SpecReader(stateDirectory.store())
+                                .readOwn(cluster.specFile())
+                                .orThrow());
     }
 
     /// Replaces a cluster's spec. The next operation reconciles the cluster with it.
@@ -165,7 +171,7 @@ public final class ClusterRegistry {
     /// @throws OperatorException [Failure#BUSY] if another cluster has taken a new host's port
     ///   since it was chosen
     public void change(Cluster cluster, ClusterSpec wanted) throws IOException {
-        try (var _ = home.choosingPorts()) {
+        try (var _ = stateDirectory.choosingPorts()) {
             var known = cluster.spec().hosts();
             var added = wanted.hosts().stream().filter(host -> !known.contains(host)).toList();
             if (!added.isEmpty()) {
@@ -176,7 +182,7 @@ public final class ClusterRegistry {
     }
 
     private void requireOwnPorts(String name, List<HostSpec> added) throws IOException {
-        for (var other : home.clusters()) {
+        for (var other : stateDirectory.clusters()) {
             if (other.equals(name)) {
                 continue;
             }
@@ -217,43 +223,43 @@ public final class ClusterRegistry {
     /// attempt took no step, the new spec replaces the old one.
     ///
     /// @param origin the backup to restore; empty for a new cluster
-    /// @param authorities existing CAs to use instead of new ones
+    /// @param caDirectory existing CAs to use instead of new ones
     /// @throws OperatorException if the cluster was registered with different CAs, which clients
     ///   would not trust
-    public Cluster prepare(ClusterSpec asked, String origin, Optional<Path> authorities)
+    public Cluster prepare(ClusterSpec asked, String origin, Optional<Path> caDirectory)
             throws IOException {
         var spec = withPlaceForBackups(asked);
-        try (var _ = home.lock()) {
-            var known = home.cluster(spec.name());
+        try (var _ = stateDirectory.lock()) {
+            var known = stateDirectory.cluster(spec.name());
             if (known.isPresent()) {
                 var state = known.get().record().state();
                 if (state == State.BOOTSTRAPPING) {
-                    if (authorities.isPresent()) {
-                        take(authorities.get(), known.get(), spec);
+                    if (caDirectory.isPresent()) {
+                        take(caDirectory.get(), known.get(), spec);
                     }
-                    var founding = Cluster.open(home, known.get(), clock);
-                    if (!founding.begun()) {
-                        founding.write(spec);
+                    var bootstrapping = Cluster.open(stateDirectory, known.get(), clock);
+                    if (!bootstrapping.begun()) {
+                        bootstrapping.write(spec);
                     }
-                    return founding;
+                    return bootstrapping;
                 }
                 requireNoneAlive(spec.name());
-                if (authorities.isPresent()) {
-                    ClusterPki.requireUsable(authorities.get(), clock.instant());
+                if (caDirectory.isPresent()) {
+                    ClusterPki.requireUsable(caDirectory.get(), clock.instant());
                 }
                 // The CAs may be in the destroyed cluster's directory, which is about to be moved.
                 var given =
-                        authorities.isEmpty()
-                                ? authorities
-                                : Optional.of(authorities.get().toRealPath());
+                        caDirectory.isEmpty()
+                                ? caDirectory
+                                : Optional.of(caDirectory.get().toRealPath());
                 var within = within(given, known.get().directory());
-                var kept = home.retire(spec.name(), known.get().record().uid());
+                var kept = stateDirectory.retire(spec.name(), known.get().record().uid());
                 return Cluster.open(
-                        home,
+                        stateDirectory,
                         record(spec, origin, within.map(kept::resolve).or(() -> given)),
                         clock);
             }
-            return Cluster.open(home, record(spec, origin, authorities), clock);
+            return Cluster.open(stateDirectory, record(spec, origin, caDirectory), clock);
         }
     }
 
@@ -265,7 +271,7 @@ public final class ClusterRegistry {
 
     /// @throws OperatorException if a cluster with this name is active or being destroyed
     public void requireNoneAlive(String name) throws IOException {
-        var known = home.cluster(name);
+        var known = stateDirectory.cluster(name);
         if (known.isPresent()) {
             var state = known.get().record().state();
             if (state == State.ACTIVE || state == State.DESTROYING) {
@@ -277,8 +283,8 @@ public final class ClusterRegistry {
     /// Chooses another backup directory if an earlier cluster with the same name has backups in the
     /// default one. Backups of different clusters are never mixed.
     private ClusterSpec withPlaceForBackups(ClusterSpec spec) {
-        var place = home.storeFor(spec.name());
-        return spec.backup().store().isPresent() || place.equals(home.store())
+        var place = stateDirectory.storeFor(spec.name());
+        return spec.backup().store().isPresent() || place.equals(stateDirectory.store())
                 ? spec
                 : spec.withStore(new StoreAddress.Directory(place));
     }
@@ -292,19 +298,19 @@ public final class ClusterRegistry {
                         .store()
                         .filter(store ->
                                 store instanceof StoreAddress.Directory(var place)
-                                        && home.isStoreOfOne(place));
+                                        && stateDirectory.isStoreOfOne(place));
         return read.backup().store().isEmpty() && given.isPresent()
                 ? read.withStore(given.get())
                 : read;
     }
 
-    private FileClusterState record(ClusterSpec spec, String origin, Optional<Path> authorities)
+    private FileClusterState record(ClusterSpec spec, String origin, Optional<Path> caDirectory)
             throws IOException {
-        var cluster = home.newCluster(spec.name());
+        var cluster = stateDirectory.newCluster(spec.name());
         DurableFiles.replace(
                 cluster.specFile(), SpecWriter.yaml(spec).getBytes(StandardCharsets.UTF_8));
-        if (authorities.isPresent()) {
-            take(authorities.get(), cluster, spec);
+        if (caDirectory.isPresent()) {
+            take(caDirectory.get(), cluster, spec);
         } else {
             ClusterPki.create(
                     cluster.pki(),
@@ -324,10 +330,10 @@ public final class ClusterRegistry {
         return cluster;
     }
 
-    private void take(Path authorities, FileClusterState cluster, ClusterSpec spec)
+    private void take(Path caDirectory, FileClusterState cluster, ClusterSpec spec)
             throws IOException {
         ClusterPki.createFrom(
-                authorities,
+                caDirectory,
                 cluster.pki(),
                 spec.name(),
                 spec.tls().leafValidity(),

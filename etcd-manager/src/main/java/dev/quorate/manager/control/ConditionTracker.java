@@ -26,39 +26,39 @@ final class ConditionTracker {
     private static final Duration WRITE_MIN = Duration.ofSeconds(1);
     private static final Duration INDEXES_EVERY = Duration.ofSeconds(10);
 
-    private final ClusterState home;
+    private final ClusterState state;
     private final LongSupplier nanos;
     private final Map<MemberId, Long> indexes = new HashMap<>();
-    private Map<MemberId, MemberCondition> ailments;
+    private Map<MemberId, MemberCondition> conditions;
     private Map<MemberId, MemberCondition> written;
-    private long lastLook;
+    private long lastObservation;
     private boolean recalled;
     private Map<MemberId, Long> knownOnDisk = Map.of();
     private long indexesWritten;
 
     private ConditionTracker(
-            ClusterState home, LongSupplier nanos, Map<MemberId, MemberCondition> ailments) {
-        this.home = home;
+            ClusterState state, LongSupplier nanos, Map<MemberId, MemberCondition> conditions) {
+        this.state = state;
         this.nanos = nanos;
-        this.ailments = ailments;
-        this.written = ailments;
-        this.lastLook = nanos.getAsLong();
-        this.indexesWritten = lastLook;
+        this.conditions = conditions;
+        this.written = conditions;
+        this.lastObservation = nanos.getAsLong();
+        this.indexesWritten = lastObservation;
     }
 
     /// @param nanos a monotonic clock
-    static ConditionTracker of(ClusterState home, LongSupplier nanos) throws IOException {
-        return new ConditionTracker(home, nanos, ailments(home));
+    static ConditionTracker of(ClusterState state, LongSupplier nanos) throws IOException {
+        return new ConditionTracker(state, nanos, ailments(state));
     }
 
     /// Reads the stored conditions. If they are unreadable, all grace periods restart, which is
     /// safe.
-    static Map<MemberId, MemberCondition> ailments(ClusterState home) throws IOException {
+    static Map<MemberId, MemberCondition> ailments(ClusterState state) throws IOException {
         try {
-            return home.ailments();
+            return state.ailments();
         } catch (OperatorException damaged) {
             LOG.atWarn()
-                    .addKeyValue("cluster", home.name())
+                    .addKeyValue("cluster", state.name())
                     .addKeyValue("problem", damaged.problem())
                     .log("cannot read the member conditions; grace periods restart");
             return Map.of();
@@ -66,22 +66,22 @@ final class ConditionTracker {
     }
 
     Map<MemberId, MemberCondition> ailments() {
-        return ailments;
+        return conditions;
     }
 
     /// @param view an observation started after [#recall]
     void see(ClusterView view) throws IOException {
         var now = nanos.getAsLong();
-        ailments =
+        conditions =
                 MemberCondition.after(
-                        ailments,
-                        RollbackDetector.marked(view, indexes, ailments),
+                        conditions,
+                        RollbackDetector.marked(view, indexes, conditions),
                         indexes,
-                        Duration.ofNanos(now - lastLook));
-        lastLook = now;
+                        Duration.ofNanos(now - lastObservation));
+        lastObservation = now;
         if (worthWriting()) {
-            home.writeAilments(ailments);
-            written = ailments;
+            state.writeAilments(conditions);
+            written = conditions;
         }
         ClusterContext.remember(indexes, view);
         if (now - indexesWritten > INDEXES_EVERY.toNanos()) {
@@ -95,26 +95,26 @@ final class ConditionTracker {
     /// @throws OperatorException if the file is unreadable
     void recall() throws IOException {
         if (!recalled) {
-            knownOnDisk = Map.copyOf(home.appliedIndexes());
+            knownOnDisk = Map.copyOf(state.appliedIndexes());
             indexes.putAll(knownOnDisk);
             recalled = true;
         }
     }
 
     private boolean worthWriting() {
-        if (!ailments.keySet().equals(written.keySet())) {
+        if (!conditions.keySet().equals(written.keySet())) {
             return true;
         }
-        return ailments.entrySet().stream()
+        return conditions.entrySet().stream()
                 .anyMatch(entry -> {
                     var before = written.get(entry.getKey());
-                    var ailment = entry.getValue();
-                    if (before == null || before.kind() != ailment.kind()) {
+                    var condition = entry.getValue();
+                    if (before == null || before.kind() != condition.kind()) {
                         return true;
                     }
-                    var grown = ailment.lasting().minus(before.lasting());
+                    var grown = condition.lasting().minus(before.lasting());
                     return grown.compareTo(WRITE_MIN) >= 0
-                            && grown.compareTo(ailment.lasting().dividedBy(10)) >= 0;
+                            && grown.compareTo(condition.lasting().dividedBy(10)) >= 0;
                 });
     }
 
@@ -122,7 +122,7 @@ final class ConditionTracker {
     void writeIndexes() throws IOException {
         indexesWritten = nanos.getAsLong();
         if (!indexes.equals(knownOnDisk)) {
-            write(home, indexes);
+            write(state, indexes);
             knownOnDisk = Map.copyOf(indexes);
         }
     }
@@ -130,18 +130,18 @@ final class ConditionTracker {
     /// Writes the applied indexes without lowering any that another process has recorded.
     ///
     /// @param indexes raised to the stored values
-    static void write(ClusterState home, Map<MemberId, Long> indexes) throws IOException {
+    static void write(ClusterState state, Map<MemberId, Long> indexes) throws IOException {
         try {
-            home.appliedIndexes().forEach((id, index) -> indexes.merge(id, index, Math::max));
+            state.appliedIndexes().forEach((id, index) -> indexes.merge(id, index, Math::max));
         } catch (OperatorException damaged) {
             // This process has the previous contents, and observes any progress that a command
             // recorded.
             LOG.atWarn()
-                    .addKeyValue("cluster", home.name())
+                    .addKeyValue("cluster", state.name())
                     .addKeyValue("problem", damaged.problem())
                     .log("rewriting the unreadable file of applied indexes");
         }
-        home.writeAppliedIndexes(indexes);
+        state.writeAppliedIndexes(indexes);
     }
 
     Map<MemberId, Long> indexes() {

@@ -30,25 +30,25 @@ final class EventRecorder {
     /// Suppresses flapping, such as a member on a slow disk. If a wait recurs within this time, it
     /// ends only after [#CALM] without another. While a refusal is in effect, the wait ends
     /// immediately and later waits are not recorded.
-    private static final Duration RELAPSE = Duration.ofMinutes(1);
+    private static final Duration FLAP_WINDOW = Duration.ofMinutes(1);
 
     private static final Duration CALM = Duration.ofSeconds(10);
 
-    private final ClusterState home;
+    private final ClusterState state;
     private final ReconcileListener listener;
     private @Nullable ReconcileStatus settled;
     private @Nullable Instant settledSince;
-    private @Nullable Instant restlessAt;
+    private @Nullable Instant flappingAt;
     private Optional<List<ReconcileStatus>> standing = Optional.empty();
 
-    private EventRecorder(ClusterState home, ReconcileListener listener) {
-        this.home = home;
+    private EventRecorder(ClusterState state, ReconcileListener listener) {
+        this.state = state;
         this.listener = listener;
     }
 
-    static EventRecorder of(ClusterState home, ReconcileListener listener) throws IOException {
-        home.watchNote().ifPresent(listener::decided);
-        return new EventRecorder(home, listener);
+    static EventRecorder of(ClusterState state, ReconcileListener listener) throws IOException {
+        state.watchNote().ifPresent(listener::decided);
+        return new EventRecorder(state, listener);
     }
 
     /// Sets the outstanding refusals and waits. They remain in effect until the next call.
@@ -76,20 +76,20 @@ final class EventRecorder {
         settle(note("healthy", "", text, "", now, Optional.empty()));
     }
 
-    private void settle(ReconcileStatus note) throws IOException {
+    private void settle(ReconcileStatus status) throws IOException {
         var before = settled;
-        var now = note.since();
+        var now = status.since();
         settledSince = settledSince == null ? now : settledSince;
-        settled = note;
-        var calm = before == null || !before.says(note) || !within(CALM, restlessAt, now);
-        restlessAt = calm ? null : restlessAt;
-        if (calm || refusal(note)) {
-            say(note);
+        settled = status;
+        var calm = before == null || !before.says(status) || !within(CALM, flappingAt, now);
+        flappingAt = calm ? null : flappingAt;
+        if (calm || refusal(status)) {
+            say(status);
         }
     }
 
-    private static boolean refusal(ReconcileStatus note) {
-        return note.kind().equals("refused");
+    private static boolean refusal(ReconcileStatus status) {
+        return status.kind().equals("refused");
     }
 
     private static boolean within(Duration time, @Nullable Instant before, Instant now) {
@@ -106,12 +106,12 @@ final class EventRecorder {
 
     /// Records a wait for a condition that may be short-lived or flapping.
     void awaiting(String text, Instant now, Instant until) throws IOException {
-        var restless = restlessAt != null;
-        if (restless || within(RELAPSE, settledSince, now)) {
-            restlessAt = now;
+        var flapping = flappingAt != null;
+        if (flapping || within(FLAP_WINDOW, settledSince, now)) {
+            flappingAt = now;
         }
         settledSince = null;
-        if (!restless || !refusalStands(now)) {
+        if (!flapping || !refusalStands(now)) {
             waiting(text, now, Optional.of(until));
         }
     }
@@ -120,8 +120,8 @@ final class EventRecorder {
         var last = settled;
         return last != null
                 && refusal(last)
-                && within(RELAPSE, last.since(), now)
-                && home.watchNote().filter(last::says).isPresent();
+                && within(FLAP_WINDOW, last.since(), now)
+                && state.watchNote().filter(last::says).isPresent();
     }
 
     void refused(String code, String text, String remedy, Instant now) throws IOException {
@@ -142,83 +142,83 @@ final class EventRecorder {
     /// may have overwritten it after another took over.
     private void say(ReconcileStatus decided) throws IOException {
         var now = decided.since();
-        var before = home.watchNote();
+        var before = state.watchNote();
         var known = before.stream().flatMap(ReconcileStatus::all).toList();
         var others = standing.or(() -> before.map(ReconcileStatus::standing)).orElse(List.of());
-        var note =
+        var status =
                 first(known, decided)
                         .with(
                                 others.stream()
                                         .filter(other -> !other.over(now))
                                         .map(other -> first(known, other).with(List.of()))
                                         .toList());
-        if (before.filter(note::equals).isPresent()) {
+        if (before.filter(status::equals).isPresent()) {
             return;
         }
         if (before.isEmpty()) {
             // The status file is missing or corrupt, so end all open events.
-            for (var lasting : home.lasting()) {
-                home.enter(lasting.ended(now));
+            for (var lasting : state.lasting()) {
+                state.enter(lasting.ended(now));
             }
         }
-        for (var over : without(known, note.all())) {
+        for (var over : without(known, status.all())) {
             end(over, now);
         }
-        home.write(note);
-        listener.decided(note);
-        for (var begun : without(note.all().toList(), known.stream())) {
+        state.write(status);
+        listener.decided(status);
+        for (var begun : without(status.all().toList(), known.stream())) {
             log(begun, "");
             if (entered(begun)) {
-                home.enter(entry(begun));
+                state.enter(entry(begun));
             }
         }
     }
 
     /// Returns the earlier report of the same status, if any, to keep its start time.
-    private static ReconcileStatus first(List<ReconcileStatus> known, ReconcileStatus note) {
+    private static ReconcileStatus first(List<ReconcileStatus> known, ReconcileStatus status) {
         return known.stream()
-                .filter(note::says)
+                .filter(status::says)
                 .findFirst()
                 .map(reported ->
-                        reported.over(note.since()) ? note.since(reported.since()) : reported)
-                .orElse(note);
+                        reported.over(status.since()) ? status.since(reported.since()) : reported)
+                .orElse(status);
     }
 
     private static List<ReconcileStatus> without(
-            List<ReconcileStatus> notes, Stream<ReconcileStatus> others) {
+            List<ReconcileStatus> events, Stream<ReconcileStatus> others) {
         var reported = others.toList();
-        return notes.stream().filter(note -> reported.stream().noneMatch(note::says)).toList();
+        return events.stream().filter(status -> reported.stream().noneMatch(status::says)).toList();
     }
 
-    private void end(ReconcileStatus note, Instant now) throws IOException {
-        if (entered(note)) {
-            log(note, "ended: ");
-            home.enter(entry(note).ended(now));
+    private void end(ReconcileStatus status, Instant now) throws IOException {
+        if (entered(status)) {
+            log(status, "ended: ");
+            state.enter(entry(status).ended(now));
         }
     }
 
-    private static boolean entered(ReconcileStatus note) {
-        return note.kind().equals("waiting") || refusal(note);
+    private static boolean entered(ReconcileStatus status) {
+        return status.kind().equals("waiting") || refusal(status);
     }
 
-    private static ClusterEvent entry(ReconcileStatus note) {
-        return refusal(note)
+    private static ClusterEvent entry(ReconcileStatus status) {
+        return refusal(status)
                 ? ClusterEvent.refusal(
-                        note.since(), note.code(), note.text(), note.remedy(), DAEMON)
-                : ClusterEvent.of(note.since(), "wait", note.text(), DAEMON);
+                        status.since(), status.code(), status.text(), status.remedy(), DAEMON)
+                : ClusterEvent.of(status.since(), "wait", status.text(), DAEMON);
     }
 
-    private void log(ReconcileStatus note, String prefix) {
+    private void log(ReconcileStatus status, String prefix) {
         var event =
-                (refusal(note) && prefix.isEmpty() ? LOG.atWarn() : LOG.atInfo())
-                        .addKeyValue("cluster", home.name())
-                        .addKeyValue("decision", note.kind());
-        if (!note.code().isEmpty()) {
-            event = event.addKeyValue("code", note.code());
+                (refusal(status) && prefix.isEmpty() ? LOG.atWarn() : LOG.atInfo())
+                        .addKeyValue("cluster", state.name())
+                        .addKeyValue("decision", status.kind());
+        if (!status.code().isEmpty()) {
+            event = event.addKeyValue("code", status.code());
         }
-        if (!note.remedy().isEmpty() && prefix.isEmpty()) {
-            event = event.addKeyValue("next", note.remedy());
+        if (!status.remedy().isEmpty() && prefix.isEmpty()) {
+            event = event.addKeyValue("next", status.remedy());
         }
-        event.log(prefix + note.text());
+        event.log(prefix + status.text());
     }
 }

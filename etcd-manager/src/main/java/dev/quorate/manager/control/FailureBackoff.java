@@ -51,7 +51,7 @@ final class FailureBackoff {
     void met(
             Journal.Writer run,
             OperatorException problem,
-            Map<MemberId, MemberCondition> ailments) {
+            Map<MemberId, MemberCondition> conditions) {
         var failed =
                 run.written().reversed().stream()
                         .findFirst()
@@ -65,7 +65,7 @@ final class FailureBackoff {
                 asksEtcd(tried.get())
                         && problem.code() == ErrorCode.STEP_FAILED
                         && !failed.get().reason().startsWith(MembershipChanger.REFUSED);
-        var suffering = suffering(ailments);
+        var suffering = suffering(conditions);
         var before = last;
         var pause =
                 before != null
@@ -93,20 +93,20 @@ final class FailureBackoff {
     }
 
     private static Map<MemberId, MemberCondition.Kind> suffering(
-            Map<MemberId, MemberCondition> ailments) {
+            Map<MemberId, MemberCondition> conditions) {
         var kinds = new HashMap<MemberId, MemberCondition.Kind>();
-        ailments.forEach((id, ailment) -> kinds.put(id, ailment.kind()));
+        conditions.forEach((id, condition) -> kinds.put(id, condition.kind()));
         return kinds;
     }
 
     /// Returns the last error while the backoff is in effect.
     ///
     /// @param aim a step's summary or an operation ID
-    Optional<OperatorException> standing(String aim, Map<MemberId, MemberCondition> ailments) {
+    Optional<OperatorException> standing(String aim, Map<MemberId, MemberCondition> conditions) {
         return Optional.ofNullable(last)
                 .filter(known -> known.aims().contains(aim))
                 .filter(known -> nanos.getAsLong() < known.until())
-                .filter(known -> known.suffering().equals(suffering(ailments)))
+                .filter(known -> known.suffering().equals(suffering(conditions)))
                 .map(Last::problem);
     }
 

@@ -26,16 +26,16 @@ record HistoryBuilder(
         JournalSummary journal, Map<MemberId, Long> appliedIndexes, String incarnation) {
     /// @param begun the start of this run; timeouts never count from an earlier time
     /// @param written the entries that this run has added to the journal
-    /// @param ailments the member conditions observed by the daemon
-    /// @param orders the pause and maintenance settings
+    /// @param conditions the member conditions observed by the daemon
+    /// @param suspensions the pause and maintenance settings
     ClusterHistory with(
             String id,
             Intent intent,
             Instant openedAt,
             Instant begun,
             List<JournalEntry> written,
-            Map<MemberId, MemberCondition> ailments,
-            Suspensions orders) {
+            Map<MemberId, MemberCondition> conditions,
+            Suspensions suspensions) {
         var starts = new HashMap<String, Integer>();
         var added = new HashMap<String, Integer>();
         var lastEffectAt = begun;
@@ -60,6 +60,6 @@ record HistoryBuilder(
                 appliedIndexes,
                 folded.namesUsed(),
                 incarnation,
-                folded.vigil(ailments, orders));
+                folded.vigil(conditions, suspensions));
     }
 }

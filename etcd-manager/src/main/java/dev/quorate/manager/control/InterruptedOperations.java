@@ -19,7 +19,7 @@ import java.util.function.Predicate;
 /// Finds interrupted operations and decides which one the daemon resumes.
 final class InterruptedOperations {
     /// The time an operator has to resume an interrupted command before the daemon does.
-    private static final Duration ADOPTED_AFTER = Duration.ofSeconds(5);
+    private static final Duration RESUME_DELAY = Duration.ofSeconds(5);
 
     private final ClusterState records;
     private final InstantSource clock;
@@ -83,7 +83,7 @@ final class InterruptedOperations {
             leftSince = nanos.getAsLong();
             return false;
         }
-        return nanos.getAsLong() - since > ADOPTED_AFTER.toNanos();
+        return nanos.getAsLong() - since > RESUME_DELAY.toNanos();
     }
 
     private static boolean weakens(Intent intent) {
@@ -109,8 +109,8 @@ final class InterruptedOperations {
 
     /// Returns the process that holds the cluster lock or is waiting for it.
     Optional<Holder> holder() throws IOException {
-        var holds = records.locks();
-        var claimant = holds.claimant(Role.OPERATION);
-        return claimant.isPresent() ? claimant : holds.holder(Role.OPERATION);
+        var locks = records.locks();
+        var claimant = locks.claimant(Role.OPERATION);
+        return claimant.isPresent() ? claimant : locks.holder(Role.OPERATION);
     }
 }

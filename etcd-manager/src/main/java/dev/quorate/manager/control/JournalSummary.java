@@ -31,19 +31,19 @@ final class JournalSummary {
 
     private final List<Asked> joins;
     private final List<Integer> numbersAskedFor;
-    private final RemediationHistory vigil;
-    private int foundersMax;
+    private final RemediationHistory remediation;
+    private int initialNumberMax;
     private Optional<EtcdVersion> started = Optional.empty();
 
     private JournalSummary(
             List<Asked> joins,
             List<Integer> numbersAskedFor,
-            RemediationHistory vigil,
-            int foundersMax) {
+            RemediationHistory remediation,
+            int initialNumberMax) {
         this.joins = joins;
         this.numbersAskedFor = numbersAskedFor;
-        this.vigil = vigil;
-        this.foundersMax = foundersMax;
+        this.remediation = remediation;
+        this.initialNumberMax = initialNumberMax;
     }
 
     /// Summarizes operations in epoch order. Their IDs are timestamps, which are unreliable if the
@@ -51,7 +51,7 @@ final class JournalSummary {
     ///
     /// @param operations all operations of the cluster
     static JournalSummary of(List<Operation> operations) {
-        var fold =
+        var summary =
                 new JournalSummary(
                         new ArrayList<>(), new ArrayList<>(), new RemediationHistory(), 0);
         var begun =
@@ -62,22 +62,22 @@ final class JournalSummary {
                         .toList();
         for (var operation : begun) {
             var entries = inTurn(operation.entries());
-            entries.forEach(fold::add);
+            entries.forEach(summary::add);
             if (operation.planned()) {
-                fold.vigil.add(operation.intent(), entries);
+                summary.remediation.add(operation.intent(), entries);
             }
         }
-        return fold;
+        return summary;
     }
 
     /// Drops late entries from a process that was suspended and lost the lock. They would otherwise
     /// undo what the next lock holder has done.
     private static List<JournalEntry> inTurn(List<JournalEntry> entries) {
         var inTurn = new ArrayList<JournalEntry>();
-        var heard = new HashSet<Long>();
+        var epochs = new HashSet<Long>();
         for (var entry : entries) {
             var last = inTurn.isEmpty() ? entry : inTurn.getLast();
-            var isNew = heard.add(entry.epoch());
+            var isNew = epochs.add(entry.epoch());
             // Epochs restart if the lock files are lost, but sequence numbers continue.
             if (entry.epoch() >= last.epoch() || (isNew && entry.seq() > last.seq())) {
                 inTurn.add(entry);
@@ -91,16 +91,16 @@ final class JournalSummary {
         if (written.isEmpty()) {
             return this;
         }
-        var fold =
+        var summary =
                 new JournalSummary(
                         new ArrayList<>(joins),
                         new ArrayList<>(numbersAskedFor),
-                        vigil.copy(),
-                        foundersMax);
-        fold.started = started;
-        written.forEach(fold::add);
-        fold.vigil.add(intent, written);
-        return fold;
+                        remediation.copy(),
+                        initialNumberMax);
+        summary.started = started;
+        written.forEach(summary::add);
+        summary.remediation.add(intent, written);
+        return summary;
     }
 
     private void add(JournalEntry entry) {
@@ -115,7 +115,7 @@ final class JournalSummary {
 
     private void found(Intent intent) {
         for (var placement : intent.founders()) {
-            foundersMax = Math.max(foundersMax, numberOf(placement.member()));
+            initialNumberMax = Math.max(initialNumberMax, numberOf(placement.member()));
         }
     }
 
@@ -211,7 +211,7 @@ final class JournalSummary {
 
     /// Returns the highest numeric suffix of any name that the cluster has used, or 0.
     int namesUsed() {
-        var max = foundersMax;
+        var max = initialNumberMax;
         for (var number : numbersAskedFor) {
             max = Math.max(max, number);
         }
@@ -223,8 +223,8 @@ final class JournalSummary {
         return started;
     }
 
-    RemediationState vigil(Map<MemberId, MemberCondition> ailments, Suspensions orders) {
-        return vigil.vigil(ailments, orders);
+    RemediationState vigil(Map<MemberId, MemberCondition> conditions, Suspensions suspensions) {
+        return remediation.vigil(conditions, suspensions);
     }
 
     /// @param epoch the epoch of the lock holder that sent the request

@@ -49,11 +49,11 @@ final class OperationRunner {
     /// have slept.
     private static final Duration VIEW_AGE_MAX = Duration.ofSeconds(20);
 
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(100);
-    private static final Duration LOOK_AGAIN_AFTER_FAILURE = Duration.ofMillis(250);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
     private final ClusterSpec spec;
-    private final ViewSupplier eyes;
+    private final ViewSupplier views;
     private final StepExecutor executor;
     private final Turn turn;
     private final Clock clock;
@@ -92,11 +92,11 @@ final class OperationRunner {
         int failuresMax();
 
         /// Returns the control for a command, which never yields the lock.
-        static Turn of(HeldLock hold) {
+        static Turn of(HeldLock lock) {
             return new Turn() {
                 @Override
                 public void check() throws IOException {
-                    hold.check();
+                    lock.check();
                 }
 
                 @Override
@@ -125,13 +125,13 @@ final class OperationRunner {
 
     OperationRunner(
             ClusterSpec spec,
-            ViewSupplier eyes,
+            ViewSupplier views,
             StepExecutor executor,
             Turn turn,
             Clock clock,
             OperationListener listener) {
         this.spec = spec;
-        this.eyes = eyes;
+        this.views = views;
         this.executor = executor;
         this.turn = turn;
         this.clock = clock;
@@ -161,8 +161,8 @@ final class OperationRunner {
         var failures = 0;
         var waitingFor = "";
         while (!turn.over()) {
-            var lookedAt = clock.nanos();
-            var view = eyes.look();
+            var observedAt = clock.nanos();
+            var view = views.look();
             var now = clock.instant();
             var history = recall.with(journal.written(), now);
             var decision = new Planner().decide(spec, view, history, now);
@@ -186,17 +186,17 @@ final class OperationRunner {
                         listener.waiting(reason);
                         waitingFor = reason;
                     }
-                    clock.pause(LOOK_AGAIN);
+                    clock.pause(POLL_INTERVAL);
                 }
                 case Proceed proceed -> {
                     stopAtDeadline(journal, "about to " + proceed.step().summary(), now, deadline);
                     waitingFor = "";
-                    if (applied(journal, proceed, view, lookedAt, steps)) {
+                    if (applied(journal, proceed, view, observedAt, steps)) {
                         failures = 0;
                     } else {
                         failures++;
                         giveUpAfter(failures, journal, steps);
-                        clock.pause(LOOK_AGAIN_AFTER_FAILURE);
+                        clock.pause(RETRY_DELAY);
                     }
                 }
             }
@@ -208,7 +208,7 @@ final class OperationRunner {
             Journal.Writer journal,
             Proceed proceed,
             ClusterView view,
-            long lookedAt,
+            long observedAt,
             List<StepReport> steps)
             throws IOException, InterruptedException {
         var step = proceed.step();
@@ -216,7 +216,7 @@ final class OperationRunner {
         var began = clock.instant();
         journal.intent(step, proceed.reason(), began);
         listener.began(proceed);
-        var age = Duration.ofNanos(clock.nanos() - lookedAt);
+        var age = Duration.ofNanos(clock.nanos() - observedAt);
         var outcome =
                 age.compareTo(VIEW_AGE_MAX) > 0
                         ? new Failed(

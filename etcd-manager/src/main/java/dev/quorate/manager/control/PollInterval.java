@@ -41,11 +41,11 @@ record PollInterval(Duration answering) {
                 : wanted.compareTo(DEADLINE_MAX) > 0 ? DEADLINE_MAX : wanted;
     }
 
-    /// @param whole whether the cluster is healthy
-    Duration untilNext(boolean whole, int clusters) {
-        var least = whole ? CALM : ALERT;
+    /// @param healthy whether the cluster is healthy
+    Duration untilNext(boolean healthy, int clusters) {
+        var least = healthy ? CALM : ALERT;
         var fair = PER_CLUSTER.multipliedBy(clusters);
-        var slow = answering.multipliedBy(whole ? 4 : 1);
+        var slow = answering.multipliedBy(healthy ? 4 : 1);
         var longer = fair.compareTo(slow) > 0 ? fair : slow;
         return longer.compareTo(least) > 0 ? longer : least;
     }

@@ -17,12 +17,12 @@ final class ProbeTimeout {
     static final Duration USUAL = Duration.ofSeconds(2);
     static final Duration FOUNDING = Duration.ofMillis(50);
 
-    private final List<Placement> founded;
+    private final List<Placement> initialMembers;
     private boolean allRun;
 
     ProbeTimeout(Intent intent) {
-        this.founded = intent.founders();
-        this.allRun = founded.isEmpty();
+        this.initialMembers = intent.founders();
+        this.allRun = initialMembers.isEmpty();
     }
 
     Duration deadline() {
@@ -31,7 +31,7 @@ final class ProbeTimeout {
 
     void saw(ClusterView view) {
         allRun =
-                founded.stream()
+                initialMembers.stream()
                         .allMatch(placement ->
                                 view.host(placement.host()).map(HostView::running).orElse(false));
     }

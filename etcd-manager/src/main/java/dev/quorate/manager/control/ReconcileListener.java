@@ -16,7 +16,7 @@ public interface ReconcileListener {
                 public void looked(ClusterSpec spec, ClusterView view, Duration took) {}
 
                 @Override
-                public void decided(ReconcileStatus note) {}
+                public void decided(ReconcileStatus status) {}
 
                 @Override
                 public void read(List<Operation> operations) {}
@@ -26,7 +26,7 @@ public interface ReconcileListener {
     void looked(ClusterSpec spec, ClusterView view, Duration took);
 
     /// Reports a changed status, and at startup the status left by the previous daemon.
-    void decided(ReconcileStatus note);
+    void decided(ReconcileStatus status);
 
     /// Reports that the journal has grown.
     void read(List<Operation> operations);

@@ -86,17 +86,24 @@ final class RemediationHistory {
         }
     }
 
-    RemediationState vigil(Map<MemberId, MemberCondition> ailments, Suspensions orders) {
+    RemediationState vigil(Map<MemberId, MemberCondition> conditions, Suspensions suspensions) {
         return new RemediationState(
-                ailments, restarts, stopped, voters, replacements, additions, orders, applied);
+                conditions,
+                restarts,
+                stopped,
+                voters,
+                replacements,
+                additions,
+                suspensions,
+                applied);
     }
 
     private void announced(Intent intent, PlanStep step, Instant at) {
-        var unasked = intent instanceof Intent.Repair;
+        var automatic = intent instanceof Intent.Repair;
         switch (step) {
             case StartMember start -> {
                 stopped.remove(start.member());
-                if (!unasked) {
+                if (!automatic) {
                     restarts.remove(start.host());
                 } else if (start.mode() instanceof PlanStep.StartMode.Resume) {
                     restarts.computeIfAbsent(start.host(), _ -> new ArrayList<>()).add(at);
@@ -107,7 +114,7 @@ final class RemediationHistory {
                     stopped.add(stop.member());
                 }
             }
-            case QuarantineData aside -> stopped.remove(aside.member());
+            case QuarantineData quarantine -> stopped.remove(quarantine.member());
             case PrepareHost permit -> {
                 stopped.remove(permit.member());
                 restarts.remove(permit.host());
@@ -117,13 +124,13 @@ final class RemediationHistory {
                 lastRemovedVoter = mayHaveAVote(remove);
                 voters.remove(remove.id());
                 removed.add(remove.id());
-                if (lastRemovedVoter && unasked) {
+                if (lastRemovedVoter && automatic) {
                     replacements.add(at);
                 }
             }
             case PromoteLearner promote -> learners.remove(promote.id());
             case AddLearner _ -> {
-                if (unasked) {
+                if (automatic) {
                     additions.add(at);
                 }
             }
@@ -153,35 +160,35 @@ final class RemediationHistory {
                 additions.clear();
             }
         }
-        if (step instanceof RecordMemberId latch
+        if (step instanceof RecordMemberId recordId
                 && (intent instanceof Intent.Create || intent instanceof Intent.Restore)) {
-            voters.add(latch.id());
+            voters.add(recordId.id());
         }
     }
 
     private void exchanged(PlanStep step, Map<String, String> evidence) {
         var before = evidence.get(StepExecutor.INSTEAD_OF);
-        if (step instanceof RecordMemberId latch
+        if (step instanceof RecordMemberId recordId
                 && before != null
                 && voters.remove(MemberId.parse(before))) {
-            voters.add(latch.id());
-            stopped.remove(latch.member());
+            voters.add(recordId.id());
+            stopped.remove(recordId.member());
         }
     }
 
     private void undone(Intent intent, PlanStep step) {
-        var unasked = intent instanceof Intent.Repair;
+        var automatic = intent instanceof Intent.Repair;
         if (step instanceof PromoteLearner promote) {
             learners.add(promote.id());
         }
         if (step instanceof RemoveMember remove && lastRemovedVoter) {
             voters.add(remove.id());
             removed.remove(remove.id());
-            if (unasked) {
+            if (automatic) {
                 replacements.removeLast();
             }
         }
-        if (step instanceof AddLearner && unasked) {
+        if (step instanceof AddLearner && automatic) {
             additions.removeLast();
         }
     }

@@ -10,7 +10,7 @@ import java.util.Set;
 final class Drift {
     /// Flags that only affect how a member starts. etcd ignores the `initial-cluster` flags once it
     /// has data.
-    private static final Set<String> OF_THE_START =
+    private static final Set<String> STARTUP_ONLY_FLAGS =
             Set.of("data-dir", "initial-cluster", "initial-cluster-state", "initial-cluster-token");
 
     private Drift() {}
@@ -55,7 +55,7 @@ final class Drift {
                 index++;
             }
         }
-        OF_THE_START.forEach(flags::remove);
+        STARTUP_ONLY_FLAGS.forEach(flags::remove);
         return flags;
     }
 

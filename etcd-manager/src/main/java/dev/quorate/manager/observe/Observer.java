@@ -59,7 +59,7 @@ public final class Observer {
     private final Etcd etcd;
     private final Host hosts;
     private final InstantSource clock;
-    private final FanOut sideBySide;
+    private final FanOut fanOut;
     private final ExpectedFlags expected;
 
     /// Caches the drift of each host's command line.
@@ -72,11 +72,11 @@ public final class Observer {
     private record Compared(String member, List<String> commandLine, List<String> drift) {}
 
     public Observer(
-            Etcd etcd, Host hosts, InstantSource clock, FanOut sideBySide, ExpectedFlags expected) {
+            Etcd etcd, Host hosts, InstantSource clock, FanOut fanOut, ExpectedFlags expected) {
         this.etcd = etcd;
         this.hosts = hosts;
         this.clock = clock;
-        this.sideBySide = sideBySide;
+        this.fanOut = fanOut;
         this.expected = expected;
     }
 
@@ -84,7 +84,7 @@ public final class Observer {
     ///   leader, an observation takes at most three timeouts plus the disk inspection.
     public ClusterView observe(ClusterSpec spec, ExpectedOwner owner, Duration deadline)
             throws InterruptedException {
-        var seen = sideBySide.ask(spec.hosts(), host -> look(host, owner, deadline));
+        var seen = fanOut.ask(spec.hosts(), host -> look(host, owner, deadline));
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
@@ -369,7 +369,7 @@ public final class Observer {
     /// the list is unconfirmed.
     private Optional<Membership> membership(List<HostView> seen, Duration deadline)
             throws InterruptedException {
-        var askable =
+        var responding =
                 seen.stream()
                         .filter(at -> at.answered().map(status -> !status.learner()).orElse(false))
                         .sorted(
@@ -378,12 +378,12 @@ public final class Observer {
                                                 .map(status -> !status.linearizable())
                                                 .orElse(true)))
                         .toList();
-        for (var at : askable) {
+        for (var at : responding) {
             var confirmed = at.answered().map(Answered::linearizable).orElse(false);
             try {
                 var list = etcd.members(endpoint(at.host()), confirmed, deadline);
                 return Optional.of(
-                        membership(list, confirmed ? split(at, list, askable, deadline) : ""));
+                        membership(list, confirmed ? split(at, list, responding, deadline) : ""));
             } catch (EtcdException silent) {
                 LOG.debug("cannot get the member list from {}", at.name(), silent);
             }
@@ -396,9 +396,10 @@ public final class Observer {
     /// and member lists.
     ///
     /// @param list the member list reported by `first`
-    private String split(HostView first, MemberList list, List<HostView> askable, Duration deadline)
+    private String split(
+            HostView first, MemberList list, List<HostView> responding, Duration deadline)
             throws InterruptedException {
-        for (var at : askable) {
+        for (var at : responding) {
             var status = at.answered().orElseThrow();
             if (!status.linearizable()
                     || status.leader().equals(first.answered().flatMap(Answered::leader))) {

@@ -37,8 +37,8 @@ record LearnerPlanner(PlanContext context) {
     }
 
     private Decision careFor(MemberView learner) {
-        if (context.operation().intent() instanceof Remove(var victim)
-                && victim.equals(learner.member().id())) {
+        if (context.operation().intent() instanceof Remove(var target)
+                && target.equals(learner.member().id())) {
             return takeBack(learner, "requested by the operator");
         }
         var join = context.history().explaining(learner.member());
@@ -109,10 +109,10 @@ record LearnerPlanner(PlanContext context) {
         if (mayHaveStarted(learner)) {
             return stray(learner);
         }
-        var patience = context.transferPatience();
-        var ailment = context.history().vigil().ailments().get(learner.member().id());
-        var seen = ailment == null ? Duration.ZERO : ailment.lasting();
-        if (seen.compareTo(patience) >= 0) {
+        var timeout = context.transferPatience();
+        var condition = context.history().vigil().ailments().get(learner.member().id());
+        var seen = condition == null ? Duration.ZERO : condition.lasting();
+        if (seen.compareTo(timeout) >= 0) {
             return takeBack(learner, "it is not expected and was never started");
         }
         return new Wait(
@@ -120,7 +120,7 @@ record LearnerPlanner(PlanContext context) {
                         .formatted(
                                 learner.member().label(),
                                 String.join(", ", learner.member().peerUrls())),
-                context.now().plus(patience).minus(seen),
+                context.now().plus(timeout).minus(seen),
                 true);
     }
 
@@ -253,8 +253,8 @@ record LearnerPlanner(PlanContext context) {
         if (!operation.id().isEmpty()) {
             return operation.lastEffectAt();
         }
-        var ailment = context.history().vigil().ailments().get(learner.member().id());
-        return ailment == null ? context.now() : context.now().minus(ailment.lasting());
+        var condition = context.history().vigil().ailments().get(learner.member().id());
+        return condition == null ? context.now() : context.now().minus(condition.lasting());
     }
 
     /// Describes the lag. It is omitted outside an operation, where a changing message would be

@@ -66,49 +66,49 @@ record MembershipPlanner(PlanContext context) {
                                         : "the member's data is corrupt"));
     }
 
-    private Optional<Decision> replace(MemberId victim, Optional<String> onto) {
-        var seen = context.view().member(victim);
+    private Optional<Decision> replace(MemberId target, Optional<String> onto) {
+        var seen = context.view().member(target);
         if (seen.isEmpty()) {
             return replaceLost().or(() -> grow(onto));
         }
         return Optional.of(replacing(seen.get(), onto, "the member is being replaced"));
     }
 
-    Decision replacing(MemberView victim, Optional<String> onto, String reason) {
+    Decision replacing(MemberView target, Optional<String> onto, String reason) {
         var spare = onto.flatMap(context.view()::host).or(context::vacantHost);
         if (context.view().voters().size() > context.spec().members()) {
-            return takeOut(victim, reason + "; its replacement is already a voter");
+            return takeOut(target, reason + "; its replacement is already a voter");
         }
-        if (spare.filter(context::free).isPresent() && canAddFirst(victim)) {
+        if (spare.filter(context::free).isPresent() && canAddFirst(target)) {
             // A new member copies the leader's data, which may be the reason for this replacement.
-            return context.yieldLeadership(victim, reason)
+            return context.yieldLeadership(target, reason)
                     .orElseGet(() ->
                             add(
                                     spare.get(),
                                     "adding the replacement first preserves fault tolerance"));
         }
-        return spare.or(victim::host).filter(HostView::reusable).isPresent()
-                ? takeOut(victim, reason)
-                : noPlaceAfter(victim);
+        return spare.or(target::host).filter(HostView::reusable).isPresent()
+                ? takeOut(target, reason)
+                : noPlaceAfter(target);
     }
 
     /// Refuses a removal that would leave the cluster one voter short.
-    private Refuse noPlaceAfter(MemberView victim) {
+    private Refuse noPlaceAfter(MemberView target) {
         return new Refuse(
                 ErrorCode.NO_FREE_HOST,
                 "cannot replace %s: no host is available for the new member"
-                        .formatted(victim.member().label()),
+                        .formatted(target.member().label()),
                 "quorate member remove %1$s -c %2$s\nquorate member add -c %2$s  # uses a new directory on this machine"
-                        .formatted(victim.member().label(), context.spec().name()));
+                        .formatted(target.member().label(), context.spec().name()));
     }
 
-    private boolean canAddFirst(MemberView victim) {
+    private boolean canAddFirst(MemberView target) {
         var dead = context.view().voters().stream().filter(seen -> !seen.healthy()).count();
         if (dead == 0) {
             return true;
         }
         return dead == 1
-                && !victim.healthy()
+                && !target.healthy()
                 && context.view().voters().size() >= 4
                 && !removalHelps()
                 && context.spec().version().addsLearnerWithAVoterDown();
@@ -121,9 +121,9 @@ record MembershipPlanner(PlanContext context) {
         return new Quorum(now.voters() - 1, now.healthy()).tolerate() > now.tolerate();
     }
 
-    private Optional<Decision> remove(MemberId victim) {
+    private Optional<Decision> remove(MemberId target) {
         return context.view()
-                .member(victim)
+                .member(target)
                 .map(seen -> takeOut(seen, "requested by the operator"));
     }
 
@@ -133,7 +133,7 @@ record MembershipPlanner(PlanContext context) {
         if (voters.size() > wanted) {
             return voters.stream()
                     .min(leastMissed())
-                    .map(victim -> takeOut(victim, context.voterCounts()));
+                    .map(target -> takeOut(target, context.voterCounts()));
         }
         return grow(onto);
     }
@@ -233,17 +233,17 @@ record MembershipPlanner(PlanContext context) {
     }
 
     /// Removes a voter, transferring leadership first if necessary.
-    private Decision takeOut(MemberView victim, String reason) {
-        var ahead = aheadOfQuorum(victim.member().id(), victim.member().label());
+    private Decision takeOut(MemberView target, String reason) {
+        var ahead = aheadOfQuorum(target.member().id(), target.member().label());
         if (ahead.isPresent()) {
             return ahead.get();
         }
-        return context.yieldLeadership(victim, reason)
+        return context.yieldLeadership(target, reason)
                 .orElseGet(() ->
                         context.gate()
                                 .pass(
                                         new RemoveMember(
-                                                victim.member().id(), victim.member().label()),
+                                                target.member().id(), target.member().label()),
                                         reason));
     }
 

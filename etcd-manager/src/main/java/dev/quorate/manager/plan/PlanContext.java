@@ -49,8 +49,8 @@ record PlanContext(
     }
 
     /// Waits until the timeout has elapsed since the last step, then refuses.
-    Decision waitFor(String what, Duration patience, Refuse otherwise) {
-        var deadline = operation.lastEffectAt().plus(patience);
+    Decision waitFor(String what, Duration timeout, Refuse otherwise) {
+        var deadline = operation.lastEffectAt().plus(timeout);
         return now.isBefore(deadline) ? new Wait(what, deadline) : otherwise.afterWaiting();
     }
 
@@ -106,19 +106,19 @@ record PlanContext(
             return host.identity().filter(record -> record.stage() == Stage.JOINED).isPresent()
                     && hasServedElsewhere(member, host);
         }
-        var home = member.host().get();
-        return !home.host().equals(host.host())
-                && home.identity()
+        var current = member.host().get();
+        return !current.host().equals(host.host())
+                && current.identity()
                         .flatMap(DataOwner::id)
                         .map(member.member().id()::equals)
-                        .orElse(!home.bare());
+                        .orElse(!current.bare());
     }
 
     /// Compares the client URLs, which a member publishes at every start. A different peer URL is
     /// not enough, because an operator may have changed it without moving the member.
     private static boolean hasServedElsewhere(MemberView member, HostView host) {
-        var told = member.member().clientUrls();
-        return !told.isEmpty() && !told.contains(host.host().clientUrl());
+        var clientUrls = member.member().clientUrls();
+        return !clientUrls.isEmpty() && !clientUrls.contains(host.host().clientUrl());
     }
 
     /// Selects the next member to start: the one with the fewest attempts, so that a crash loop
@@ -183,11 +183,11 @@ record PlanContext(
 
     /// Refuses to act on a host that cannot be inspected.
     ///
-    /// @param doubt the consequence, with `%s` for the host name
-    Refuse unseen(HostView host, String doubt) {
+    /// @param consequence the consequence, with `%s` for the host name
+    Refuse unseen(HostView host, String consequence) {
         return new Refuse(
                 ErrorCode.HOST_UNREACHABLE,
-                doubt.formatted(host.name()) + ": " + host.whyUnseen(),
+                consequence.formatted(host.name()) + ": " + host.whyUnseen(),
                 letItBeRead(host) + "\nrun the same command again");
     }
 

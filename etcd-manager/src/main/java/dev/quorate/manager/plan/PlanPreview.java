@@ -82,8 +82,9 @@ public record PlanPreview(List<Proceed> steps, Decision end) {
 
     /// Summarizes a step without showing the placeholder for an ID that etcd has not assigned yet.
     public static String summary(PlanStep step) {
-        return step instanceof PlanStep.RecordMemberId latch && StepSimulator.projected(latch.id())
-                ? "record the member ID of %s".formatted(latch.member())
+        return step instanceof PlanStep.RecordMemberId recordId
+                        && StepSimulator.projected(recordId.id())
+                ? "record the member ID of %s".formatted(recordId.member())
                 : step.summary();
     }
 

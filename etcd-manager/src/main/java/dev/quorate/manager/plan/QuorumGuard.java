@@ -120,11 +120,11 @@ record QuorumGuard(String cluster, ClusterView view) {
     }
 
     private Quorum without(MemberId id, Quorum now) {
-        var victim = view.member(id).filter(seen -> !seen.member().learner());
-        if (victim.isEmpty()) {
+        var target = view.member(id).filter(seen -> !seen.member().learner());
+        if (target.isEmpty()) {
             return now;
         }
-        return new Quorum(now.voters() - 1, now.healthy() - (victim.get().healthy() ? 1 : 0));
+        return new Quorum(now.voters() - 1, now.healthy() - (target.get().healthy() ? 1 : 0));
     }
 
     private boolean answers(MemberId id) {

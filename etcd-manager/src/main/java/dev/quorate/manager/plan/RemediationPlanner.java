@@ -48,16 +48,19 @@ record RemediationPlanner(PlanContext context, int written) {
         if (!view.quorum().held() || view.membership().filter(list -> list.confirmed()).isEmpty()) {
             return withoutQuorum(restarts);
         }
-        var upkeep = new ReconcilePlanner(context);
-        return upkeep.latch()
-                .or(() -> upkeep.clearLeftovers(restarts::mayTouch))
+        var reconciler = new ReconcilePlanner(context);
+        return reconciler
+                .latch()
+                .or(() -> reconciler.clearLeftovers(restarts::mayTouch))
                 .or(() -> careForLearner(restarts))
                 .map(first -> before(first, restarts))
                 .orElseGet(() -> {
                     var concerns = concerns(restarts);
                     var next = wholeAgain(concerns);
                     return new PlanResult(
-                            next instanceof Proceed ? next : upkeep.latchOnVolume().orElse(next),
+                            next instanceof Proceed
+                                    ? next
+                                    : reconciler.latchOnVolume().orElse(next),
                             Optional.of(concerns));
                 });
     }
@@ -156,9 +159,9 @@ record RemediationPlanner(PlanContext context, int written) {
     /// Stops members that run with rolled-back data and could vote twice, unless that would lose
     /// quorum. They are then replaced like members with corrupt data.
     private List<Decision> stopRolledBack(RestartPolicy restarts) {
-        var ailments = context.history().vigil().ailments();
+        var conditions = context.history().vigil().ailments();
         return context.view().voters().stream()
-                .filter(seen -> RollbackDetector.remembered(seen.member().id(), ailments))
+                .filter(seen -> RollbackDetector.remembered(seen.member().id(), conditions))
                 .filter(seen ->
                         seen.host()
                                 .filter(HostView::running)
@@ -209,8 +212,8 @@ record RemediationPlanner(PlanContext context, int written) {
         if (view.voters().size() >= wanted || !view.learners().isEmpty()) {
             return Optional.empty();
         }
-        var vigil = context.history().vigil();
-        var known = vigil.voters();
+        var remediation = context.history().vigil();
+        var known = remediation.voters();
         var elsewhere =
                 known.stream()
                         .filter(id -> view.member(id).isEmpty())
@@ -223,7 +226,8 @@ record RemediationPlanner(PlanContext context, int written) {
                         .count();
         // Even if an older journal was lost, the current one shows which members the daemon
         // removed.
-        if (elsewhere.size() > instead || (known.isEmpty() && vigil.replacements().isEmpty())) {
+        if (elsewhere.size() > instead
+                || (known.isEmpty() && remediation.replacements().isEmpty())) {
             return Optional.of(
                     new Refuse(
                             ErrorCode.REMOVED_OUTSIDE,

@@ -90,9 +90,9 @@ record RestartPolicy(PlanContext context) {
     /// Returns the reason why automatic repair is suspended for this host's member. Suspensions
     /// follow the member, even if its host was renamed in the spec.
     Optional<Decision> suspension(HostView host) {
-        var vigil = context.history().vigil();
-        var order =
-                vigil.orders().maintenance().entrySet().stream()
+        var remediation = context.history().vigil();
+        var maintenance =
+                remediation.orders().maintenance().entrySet().stream()
                         .filter(each -> each.getValue().holds(context.now()))
                         .filter(each ->
                                 hostOf(each.getValue().member())
@@ -100,18 +100,18 @@ record RestartPolicy(PlanContext context) {
                                         .equals(host.name()))
                         .map(Map.Entry::getValue)
                         .findFirst();
-        if (order.isPresent()) {
+        if (maintenance.isPresent()) {
             return Optional.of(
                     new Wait(
                             "%s is in maintenance until %s (set by %s)"
                                     .formatted(
-                                            order.get().member(),
-                                            Text.time(order.get().until()),
-                                            order.get().person()),
-                            order.get().until(),
+                                            maintenance.get().member(),
+                                            Text.time(maintenance.get().until()),
+                                            maintenance.get().person()),
+                            maintenance.get().until(),
                             true));
         }
-        return vigil.stopped().contains(named(host)) && !host.running()
+        return remediation.stopped().contains(named(host)) && !host.running()
                 ? Optional.of(stopped(host))
                 : Optional.empty();
     }
@@ -181,9 +181,9 @@ record RestartPolicy(PlanContext context) {
     }
 
     private boolean exhausted(HostView host) {
-        var patience = hasRoomAgain(host) ? 2L : 1L;
-        return recent(host) >= STARTS_MAX * patience
-                || (inVain(host) >= VAIN_MAX * patience
+        var factor = hasRoomAgain(host) ? 2L : 1L;
+        return recent(host) >= STARTS_MAX * factor
+                || (inVain(host) >= VAIN_MAX * factor
                         && context.now().isBefore(starts(host).getLast().plus(SELDOM)));
     }
 

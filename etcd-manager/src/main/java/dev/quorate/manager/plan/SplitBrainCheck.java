@@ -18,7 +18,7 @@ record SplitBrainCheck(PlanContext context) {
         return context.view()
                 .membership()
                 .map(Membership::split)
-                .filter(told -> !told.isEmpty() && !chosen())
+                .filter(conflict -> !conflict.isEmpty() && !chosen())
                 .map(this::refusal);
     }
 
@@ -39,12 +39,12 @@ record SplitBrainCheck(PlanContext context) {
         };
     }
 
-    /// @param told the conflicting member lists
-    private Refuse refusal(String told) {
+    /// @param conflict the conflicting member lists
+    private Refuse refusal(String conflict) {
         return new Refuse(
                 ErrorCode.SPLIT_BRAIN,
                 "split brain: two clusters each have a quorum and may have writes that the other lacks (%s)"
-                        .formatted(told),
+                        .formatted(conflict),
                 "decide which cluster to keep, then run for each member of the other:\nquorate member stop MEMBER -c %1$s --override quorum-margin --reason split\nquorate member replace MEMBER -c %1$s"
                         .formatted(context.spec().name()));
     }

@@ -74,10 +74,10 @@ public final class StepSimulator {
                             place.host(),
                             host -> withData(host, host.identity(), Data.PRESENT));
             case StartMember start -> onHost(view, start.host(), host -> started(host, view.at()));
-            case RecordMemberId latch ->
+            case RecordMemberId recordId ->
                     onHost(
                             view,
-                            latch.host(),
+                            recordId.host(),
                             host ->
                                     withIdentity(
                                             host,
@@ -85,12 +85,15 @@ public final class StepSimulator {
                                                     host.identity()
                                                             .map(DataOwner::incarnation)
                                                             .orElse(""),
-                                                    latch.member(),
-                                                    Optional.of(latch.id()),
+                                                    recordId.member(),
+                                                    Optional.of(recordId.id()),
                                                     Stage.JOINED)));
             case StopMember stop -> onHost(view, stop.host(), StepSimulator::stopped);
-            case QuarantineData aside ->
-                    onHost(view, aside.host(), host -> withData(host, Optional.empty(), Data.NONE));
+            case QuarantineData quarantine ->
+                    onHost(
+                            view,
+                            quarantine.host(),
+                            host -> withData(host, Optional.empty(), Data.NONE));
             case AddLearner add -> withLearner(view, add);
             case PromoteLearner promote ->
                     withMembers(

@@ -32,12 +32,12 @@ public interface ClusterState {
     /// Returns the conditions of unhealthy members.
     Map<MemberId, MemberCondition> ailments() throws IOException;
 
-    void writeAilments(Map<MemberId, MemberCondition> ailments) throws IOException;
+    void writeAilments(Map<MemberId, MemberCondition> conditions) throws IOException;
 
     /// Returns the daemon's last decision.
     Optional<ReconcileStatus> watchNote() throws IOException;
 
-    void write(ReconcileStatus note) throws IOException;
+    void write(ReconcileStatus status) throws IOException;
 
     /// Appends an event to the event log.
     void enter(ClusterEvent entry) throws IOException;

@@ -144,9 +144,9 @@ public record Journal(JournalStorage pages) {
     ///
     /// @param command the command line, including any overrides and their reason
     public Writer begin(
-            String id, Intent intent, String person, String command, long epoch, Instant now)
+            String id, Intent intent, String user, String command, long epoch, Instant now)
             throws IOException {
-        return begin(id, intent, Optional.empty(), person, command, epoch, now);
+        return begin(id, intent, Optional.empty(), user, command, epoch, now);
     }
 
     /// Begins an operation that sets the number of voters.
@@ -154,12 +154,12 @@ public record Journal(JournalStorage pages) {
             String id,
             Intent intent,
             Optional<Integer> members,
-            String person,
+            String user,
             String command,
             long epoch,
             Instant now)
             throws IOException {
-        var evidence = new HashMap<>(Map.of(PERSON, person, "command", command));
+        var evidence = new HashMap<>(Map.of(PERSON, user, "command", command));
         members.ifPresent(wanted -> evidence.put(JournalEntry.MEMBERS, wanted.toString()));
         var writer = new Writer(id, 0, epoch, Map.of());
         writer.append(
@@ -172,8 +172,7 @@ public record Journal(JournalStorage pages) {
     ///
     /// @param kind one word, such as `renew`
     /// @param command the command line
-    public Writer beginUnplanned(
-            String kind, String person, String command, long epoch, Instant now)
+    public Writer beginUnplanned(String kind, String user, String command, long epoch, Instant now)
             throws IOException {
         var writer = new Writer(id(kind, afterAll(now)), 0, epoch, Map.of());
         writer.append(
@@ -181,7 +180,7 @@ public record Journal(JournalStorage pages) {
                 Optional.empty(),
                 Optional.empty(),
                 "",
-                Map.of(KIND, kind, PERSON, person, "command", command),
+                Map.of(KIND, kind, PERSON, user, "command", command),
                 now);
         return writer;
     }
@@ -228,30 +227,31 @@ public record Journal(JournalStorage pages) {
     }
 
     /// Resumes an interrupted operation and records who finishes it.
-    public Writer resume(Operation operation, long epoch, String person) throws IOException {
-        return resume(operation, epoch, Map.of(PERSON, person));
+    public Writer resume(Operation operation, long epoch, String user) throws IOException {
+        return resume(operation, epoch, Map.of(PERSON, user));
     }
 
-    private Writer resume(Operation operation, long epoch, Map<String, String> atItsEnd)
+    private Writer resume(Operation operation, long epoch, Map<String, String> closingEvidence)
             throws IOException {
         pages.mend(operation.id());
-        return new Writer(operation.id(), operation.entries().getLast().seq(), epoch, atItsEnd);
+        return new Writer(
+                operation.id(), operation.entries().getLast().seq(), epoch, closingEvidence);
     }
 
     /// Appends entries to one operation.
     public final class Writer {
         private final String id;
         private final long epoch;
-        private final Map<String, String> atItsEnd;
+        private final Map<String, String> closingEvidence;
         private final List<JournalEntry> written = new ArrayList<>();
         private long seq;
 
-        /// @param atItsEnd evidence for the closing entry
-        private Writer(String id, long seq, long epoch, Map<String, String> atItsEnd) {
+        /// @param closingEvidence evidence for the closing entry
+        private Writer(String id, long seq, long epoch, Map<String, String> closingEvidence) {
             this.id = id;
             this.seq = seq;
             this.epoch = epoch;
-            this.atItsEnd = atItsEnd;
+            this.closingEvidence = closingEvidence;
         }
 
         public String id() {
@@ -311,7 +311,7 @@ public record Journal(JournalStorage pages) {
         ///
         /// @param voters the current voters; empty if unknown
         public void close(String result, List<MemberId> voters, Instant now) throws IOException {
-            var evidence = new HashMap<>(atItsEnd);
+            var evidence = new HashMap<>(closingEvidence);
             if (!voters.isEmpty()) {
                 evidence.put(
                         JournalEntry.VOTERS,

@@ -32,9 +32,9 @@ public interface LockManager {
     /// Takes a lock for a command, waiting for the daemon's current step or for another command to
     /// finish.
     ///
-    /// @param patience how long to wait for another command; zero to fail immediately
+    /// @param timeout how long to wait for another command; zero to fail immediately
     /// @throws OperatorException [Failure#BUSY] on timeout
-    HeldLock claim(Role role, String what, String person, Duration patience)
+    HeldLock claim(Role role, String what, String person, Duration timeout)
             throws IOException, InterruptedException;
 
     /// Returns the live process that is asking the holder to yield, if any.

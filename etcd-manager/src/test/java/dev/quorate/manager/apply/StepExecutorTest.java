@@ -205,14 +205,14 @@ class StepExecutorTest {
         var added = new MemberId(3);
         var changer = new MembershipChanger(new Removing(Duration.ZERO));
         var seen = view("c-1");
-        var strangers =
+        var foreign =
                 seen.hosts().stream().map(at -> at.answering(new ForeignCluster(0xbad, CLUSTER)));
 
         assertThat(changer.unawareOf(added, seen)).contains("c-1");
         assertThat(
                         changer.unawareOf(
                                 added,
-                                new ClusterView(seen.at(), seen.membership(), strangers.toList())))
+                                new ClusterView(seen.at(), seen.membership(), foreign.toList())))
                 .isEmpty();
     }
 
@@ -346,7 +346,7 @@ class StepExecutorTest {
         }
 
         @Override
-        public void stop(HostSpec host, Duration patience) {
+        public void stop(HostSpec host, Duration timeout) {
             stops.incrementAndGet();
         }
 

@@ -66,22 +66,22 @@ class ActionAgesTest {
     /// Occasional exits must not use up the restart limit.
     @Test
     void forgetsRestartsOfRecoveredMember() {
-        var vigil = vigil(NOON);
+        var remediation = vigil(NOON);
         ages.see(looks(NOON, true));
         pass(Duration.ofMinutes(9));
         ages.see(looks(NOON, true));
-        assertThat(ages.dated(vigil, NOON).restarts().get("h1")).hasSize(1);
+        assertThat(ages.dated(remediation, NOON).restarts().get("h1")).hasSize(1);
 
         pass(Duration.ofMinutes(1));
         ages.see(looks(NOON, false));
-        assertThat(ages.dated(vigil, NOON).restarts().get("h1"))
+        assertThat(ages.dated(remediation, NOON).restarts().get("h1"))
                 .as("running but not healthy")
                 .hasSize(1);
 
         ages.see(looks(NOON, true));
         pass(Duration.ofSeconds(1));
-        assertThat(ages.dated(vigil, NOON).restarts().get("h1")).isEmpty();
-        assertThat(ages.dated(vigil, NOON).replacements()).hasSize(1);
+        assertThat(ages.dated(remediation, NOON).restarts().get("h1")).isEmpty();
+        assertThat(ages.dated(remediation, NOON).replacements()).hasSize(1);
     }
 
     @Test

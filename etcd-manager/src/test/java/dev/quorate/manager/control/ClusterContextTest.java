@@ -45,11 +45,11 @@ class ClusterContextTest {
         var scale = request(new Intent.Reconcile());
 
         try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
-                var hold = cluster.lock(Role.OPERATION, "scale", "ann")) {
-            var works = cluster.context();
-            var first = works.open(scale, spec, hold).writer().id();
-            assertThat(works.open(scale, spec, hold).writer().id()).isEqualTo(first);
-            works.open(scale, spec.withMembers(5), hold);
+                var lock = cluster.lock(Role.OPERATION, "scale", "ann")) {
+            var context = cluster.context();
+            var first = context.open(scale, spec, lock).writer().id();
+            assertThat(context.open(scale, spec, lock).writer().id()).isEqualTo(first);
+            context.open(scale, spec.withMembers(5), lock);
 
             assertThat(cluster.state().journal().operations())
                     .extracting(Operation::members, Operation::closed)
@@ -64,12 +64,12 @@ class ClusterContextTest {
         var intent = new Intent.Reconcile();
 
         try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
-                var hold = cluster.lock(Role.OPERATION, "scale", "ann")) {
-            var works = cluster.context();
-            works.open(request(intent), spec, hold);
+                var lock = cluster.lock(Role.OPERATION, "scale", "ann")) {
+            var context = cluster.context();
+            context.open(request(intent), spec, lock);
             var goingOn =
                     new Request(intent, "it", ClusterReconciler.PERSON, Duration.ofMinutes(1));
-            works.open(goingOn, spec, hold).writer().close("3/3 members healthy", Instant.now());
+            context.open(goingOn, spec, lock).writer().close("3/3 members healthy", Instant.now());
 
             assertThat(cluster.state().journal().operations())
                     .extracting(Operation::person, Operation::endedBy)
@@ -106,17 +106,17 @@ class ClusterContextTest {
         var create = request(new Intent.Create("c-1", ClusterRegistry.placements(spec)));
 
         try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
-                var hold = cluster.lock(Role.OPERATION, "create", "ann")) {
-            var works = cluster.context();
-            var begun = works.open(create, spec, hold).writer().id();
+                var lock = cluster.lock(Role.OPERATION, "create", "ann")) {
+            var context = cluster.context();
+            var begun = context.open(create, spec, lock).writer().id();
 
-            assertThatThrownBy(() -> works.requireFree(new Intent.Reconcile()))
+            assertThatThrownBy(() -> context.requireFree(new Intent.Reconcile()))
                     .isInstanceOfSatisfying(
                             OperatorException.class,
                             refused -> assertThat(refused.code()).isEqualTo(ErrorCode.UNFINISHED));
-            works.requireFree(create.intent());
-            works.requireFree(new Intent.Destroy());
-            assertThat(works.open(create, spec.withMembers(5), hold).writer().id())
+            context.requireFree(create.intent());
+            context.requireFree(new Intent.Destroy());
+            assertThat(context.open(create, spec.withMembers(5), lock).writer().id())
                     .isEqualTo(begun);
         }
     }
@@ -126,21 +126,21 @@ class ClusterContextTest {
         var spec = spec(directory);
 
         try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
-                var hold = cluster.lock(Role.OPERATION, "destroy", "ann")) {
-            var works = cluster.context();
-            works.open(request(new Intent.Destroy()), spec, hold);
-            assertThatThrownBy(() -> works.requireFree(new Intent.Reconcile()))
+                var lock = cluster.lock(Role.OPERATION, "destroy", "ann")) {
+            var context = cluster.context();
+            context.open(request(new Intent.Destroy()), spec, lock);
+            assertThatThrownBy(() -> context.requireFree(new Intent.Reconcile()))
                     .as("the cluster was never bootstrapped")
                     .isInstanceOf(OperatorException.class);
 
             cluster.state().write(cluster.record().in(State.DESTROYING));
-            assertThatThrownBy(() -> works.requireFree(new Intent.Restart(List.of("h1"), false)))
+            assertThatThrownBy(() -> context.requireFree(new Intent.Restart(List.of("h1"), false)))
                     .isInstanceOfSatisfying(
                             OperatorException.class,
                             refused ->
                                     assertThat(refused.remedy())
                                             .contains("quorate cluster apply -c c"));
-            works.open(request(new Intent.Reconcile()), spec, hold);
+            context.open(request(new Intent.Reconcile()), spec, lock);
 
             assertThat(cluster.state().journal().operations())
                     .extracting(Operation::closed)
@@ -155,10 +155,10 @@ class ClusterContextTest {
         var member = new MemberId(1);
 
         try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
-                var hold = cluster.lock(Role.OPERATION, "destroy", "ann")) {
-            var home = cluster.state();
-            home.writeAppliedIndexes(Map.of(member, 7L));
-            var works = cluster.context();
+                var lock = cluster.lock(Role.OPERATION, "destroy", "ann")) {
+            var state = cluster.state();
+            state.writeAppliedIndexes(Map.of(member, 7L));
+            var context = cluster.context();
             // The manager ID is requested after the command has read the applied indexes.
             var meanwhile =
                     new ClusterContext.Subject() {
@@ -169,26 +169,26 @@ class ClusterContextTest {
 
                         @Override
                         public String managerUid() throws IOException {
-                            home.writeAppliedIndexes(Map.of(member, 9L));
+                            state.writeAppliedIndexes(Map.of(member, 9L));
                             return "manager-1";
                         }
                     };
             new ClusterContext(
-                            home,
+                            state,
                             meanwhile,
-                            works.etcd(),
-                            works.hosts(),
-                            works.sideBySide(),
-                            works.certificates(),
-                            works.clock())
+                            context.etcd(),
+                            context.hosts(),
+                            context.sideBySide(),
+                            context.certificates(),
+                            context.clock())
                     .run(
                             request(new Intent.Destroy()),
-                            hold,
+                            lock,
                             binaries(directory),
                             Optional.empty(),
                             OperationListener.none());
 
-            assertThat(home.appliedIndexes()).isEqualTo(Map.of(member, 9L));
+            assertThat(state.appliedIndexes()).isEqualTo(Map.of(member, 9L));
         }
     }
 

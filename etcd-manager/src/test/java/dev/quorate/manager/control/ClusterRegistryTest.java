@@ -33,12 +33,12 @@ import java.util.Set;
 class ClusterRegistryTest {
     @TempDir Path directory;
 
-    private StateDirectory home;
+    private StateDirectory stateDirectory;
     private ClusterSpec spec;
 
     @BeforeEach
     void setUp() throws IOException {
-        home = StateDirectory.open(directory);
+        stateDirectory = StateDirectory.open(directory);
         spec =
                 new LocalClusterSpec(FreePorts.of(directory), Set.of())
                         .create("c", 1, EtcdVersion.DEFAULT, directory.resolve("data"));
@@ -52,7 +52,7 @@ class ClusterRegistryTest {
     @Test
     void newClusterAvoidsBackupsOfEarlierClusterWithSameName() throws Exception {
         prepare();
-        Files.createDirectories(home.store().resolve("c"));
+        Files.createDirectories(stateDirectory.store().resolve("c"));
         destroy();
 
         assertThat(prepare().backup().store())
@@ -62,7 +62,7 @@ class ClusterRegistryTest {
     @Test
     void specWithoutStoreKeepsAssignedStore() throws Exception {
         prepare();
-        Files.createDirectories(home.store().resolve("c"));
+        Files.createDirectories(stateDirectory.store().resolve("c"));
         destroy();
         var given = prepare();
 
@@ -74,14 +74,14 @@ class ClusterRegistryTest {
     @Test
     void reusesCasOfDestroyedClusterWithSameName() throws Exception {
         prepare();
-        var own = home.cluster("c").orElseThrow().pki();
+        var own = stateDirectory.cluster("c").orElseThrow().pki();
         var authority = ClusterPki.open(own).peerAuthorityCertificate();
         destroy();
 
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() ->
                         clusters().prepare(spec, "", Optional.of(directory.resolve("nowhere"))));
-        assertThat(home.cluster("c")).as("nothing was changed").isPresent();
+        assertThat(stateDirectory.cluster("c")).as("nothing was changed").isPresent();
         try (var next = clusters().prepare(spec, "", Optional.of(own))) {
             assertThat(next.pki().peerAuthorityCertificate()).isEqualTo(authority);
         }
@@ -104,7 +104,7 @@ class ClusterRegistryTest {
             assertThat(cluster.spec()).isEqualTo(spec);
         }
 
-        var own = home.cluster("c").orElseThrow().pki();
+        var own = stateDirectory.cluster("c").orElseThrow().pki();
         try (var cluster = clusters().prepare(wanted, "", Optional.of(own))) {
             assertThat(cluster.spec()).isEqualTo(wanted);
         }
@@ -138,7 +138,7 @@ class ClusterRegistryTest {
         var wanted = chosen.withMoreLocalHosts(spec, 1, directory.resolve("data"));
         var other = chosen.create("other", 1, EtcdVersion.DEFAULT, directory.resolve("other"));
         clusters().prepare(other, "", Optional.empty()).close();
-        var file = home.cluster("other").orElseThrow().specFile();
+        var file = stateDirectory.cluster("other").orElseThrow().specFile();
         Files.writeString(file, "half of a line");
 
         try (var cluster = clusters().open("c")) {
@@ -162,7 +162,8 @@ class ClusterRegistryTest {
     void drillReservesItsPorts() throws Exception {
         prepare();
         var drill = choosingTheSame().create("c", 1, EtcdVersion.DEFAULT, directory.resolve("d"));
-        var place = StateDirectory.open(DurableFiles.directory(home.drills().resolve("c")));
+        var place =
+                StateDirectory.open(DurableFiles.directory(stateDirectory.drills().resolve("c")));
         new ClusterRegistry(place, InstantSource.system(), new Random(1))
                 .prepare(drill, "", Optional.empty())
                 .close();
@@ -182,7 +183,7 @@ class ClusterRegistryTest {
     }
 
     private ClusterRegistry clusters() {
-        return new ClusterRegistry(home, InstantSource.system(), new Random(1));
+        return new ClusterRegistry(stateDirectory, InstantSource.system(), new Random(1));
     }
 
     private ClusterSpec prepare() throws IOException {
@@ -192,7 +193,7 @@ class ClusterRegistryTest {
     }
 
     private void destroy() throws IOException {
-        var cluster = home.cluster("c").orElseThrow();
+        var cluster = stateDirectory.cluster("c").orElseThrow();
         cluster.write(cluster.record().in(State.DESTROYED));
     }
 }

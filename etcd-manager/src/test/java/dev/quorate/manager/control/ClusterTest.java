@@ -62,16 +62,16 @@ class ClusterTest {
                 new LocalClusterSpec(FreePorts.of(directory), Set.of())
                         .create("c", 1, EtcdVersion.DEFAULT, directory.resolve("data"));
         var clock = InstantSource.system();
-        try (var founded =
+        try (var created =
                 new ClusterRegistry(home, clock, new Random(1))
                         .prepare(spec, "", Optional.empty())) {
-            founded.state().writeAppliedIndexes(Map.of(MEMBER, 5L));
+            created.state().writeAppliedIndexes(Map.of(MEMBER, 5L));
             return Cluster.open(
                     home,
-                    founded.state(),
+                    created.state(),
                     new ClusterPorts(
-                            new GrpcEtcd(Cluster.tls(founded.pki())),
-                            new GoingOn(founded.state(), founded.owner()),
+                            new GrpcEtcd(Cluster.tls(created.pki())),
+                            new GoingOn(created.state(), created.owner()),
                             FanOut.threads(1),
                             Clock.of(clock)));
         }
@@ -121,7 +121,7 @@ class ClusterTest {
         }
 
         @Override
-        public void stop(HostSpec host, Duration patience) {
+        public void stop(HostSpec host, Duration timeout) {
             throw new UnsupportedOperationException();
         }
 

@@ -23,41 +23,41 @@ class ConditionTrackerTest {
     private static final MemberId OTHER = new MemberId(2);
 
     @TempDir private Path directory;
-    private FileClusterState home;
+    private FileClusterState state;
     private Path file;
 
     @BeforeEach
     void oneWasSeen() throws IOException {
-        home = StateDirectory.open(directory).newCluster("dev");
-        home.writeAppliedIndexes(Map.of(ONE, 7L));
-        file = home.directory().resolve("records/indexes.json");
+        state = StateDirectory.open(directory).newCluster("dev");
+        state.writeAppliedIndexes(Map.of(ONE, 7L));
+        file = state.directory().resolve("records/indexes.json");
     }
 
     @Test
     void corruptIndexFileMustBeRemovedByOperator() throws IOException {
         Files.writeString(file, "torn");
-        var memory = ConditionTracker.of(home, () -> 0);
+        var tracker = ConditionTracker.of(state, () -> 0);
 
         assertThatExceptionOfType(OperatorException.class)
-                .isThrownBy(memory::recall)
+                .isThrownBy(tracker::recall)
                 .withMessageContaining(file + " is corrupt")
                 .satisfies(
                         damaged -> assertThat(damaged.remedy()).contains("\nrm " + file + "  #"));
 
         Files.delete(file);
-        memory.recall();
-        assertThat(memory.indexes()).isEmpty();
+        tracker.recall();
+        assertThat(tracker.indexes()).isEmpty();
     }
 
     @Test
     void rewritesCorruptIndexFileFromMemory() throws IOException {
-        var memory = ConditionTracker.of(home, () -> 0);
-        memory.recall();
-        memory.indexes().put(OTHER, 9L);
+        var tracker = ConditionTracker.of(state, () -> 0);
+        tracker.recall();
+        tracker.indexes().put(OTHER, 9L);
         Files.writeString(file, "torn");
 
-        memory.writeIndexes();
+        tracker.writeIndexes();
 
-        assertThat(home.appliedIndexes()).isEqualTo(Map.of(ONE, 7L, OTHER, 9L));
+        assertThat(state.appliedIndexes()).isEqualTo(Map.of(ONE, 7L, OTHER, 9L));
     }
 }

@@ -24,11 +24,11 @@ class EventRecorderTest {
     private static final ClusterEvent PAUSED = paused(AT);
 
     @TempDir private Path directory;
-    private FileClusterState home;
+    private FileClusterState state;
 
     @BeforeEach
     void open() {
-        home = new FileClusterState(directory.resolve("c"));
+        state = new FileClusterState(directory.resolve("c"));
     }
 
     private static ClusterEvent paused(Instant at) {
@@ -38,11 +38,11 @@ class EventRecorderTest {
 
     /// Returns the recorder of a newly started daemon.
     private EventRecorder notes() throws IOException {
-        return EventRecorder.of(home, ReconcileListener.NONE);
+        return EventRecorder.of(state, ReconcileListener.NONE);
     }
 
-    private static void refuse(EventRecorder notes, Instant now) throws IOException {
-        notes.refused(PAUSED.code(), PAUSED.text(), PAUSED.remedy(), now);
+    private static void refuse(EventRecorder events, Instant now) throws IOException {
+        events.refused(PAUSED.code(), PAUSED.text(), PAUSED.remedy(), now);
     }
 
     @Test
@@ -52,8 +52,8 @@ class EventRecorderTest {
         refuse(first, AT.plusSeconds(2));
         refuse(notes(), AT.plusSeconds(4));
 
-        assertThat(home.chronicle().entries()).containsExactly(PAUSED);
-        assertThat(home.watchNote().orElseThrow().since()).isEqualTo(AT);
+        assertThat(state.chronicle().entries()).containsExactly(PAUSED);
+        assertThat(state.watchNote().orElseThrow().since()).isEqualTo(AT);
     }
 
     @Test
@@ -61,21 +61,21 @@ class EventRecorderTest {
         refuse(notes(), AT);
         notes().healthy("3/3 members healthy", AT.plusSeconds(9));
 
-        assertThat(home.chronicle().entries()).containsExactly(PAUSED.ended(AT.plusSeconds(9)));
-        assertThat(home.watchNote().orElseThrow().kind()).isEqualTo("healthy");
+        assertThat(state.chronicle().entries()).containsExactly(PAUSED.ended(AT.plusSeconds(9)));
+        assertThat(state.watchNote().orElseThrow().kind()).isEqualTo("healthy");
     }
 
     /// A power loss can corrupt the status file, which must not stop the daemon.
     @Test
     void toleratesCorruptStatusFile() throws IOException {
         refuse(notes(), AT);
-        Files.writeString(home.directory().resolve("records/reconcile-status.json"), "torn");
-        assertThat(home.watchNote()).isEmpty();
+        Files.writeString(state.directory().resolve("records/reconcile-status.json"), "torn");
+        assertThat(state.watchNote()).isEmpty();
 
         notes().healthy("3/3 members healthy", AT.plusSeconds(9));
 
-        assertThat(home.watchNote().orElseThrow().kind()).isEqualTo("healthy");
-        assertThat(home.chronicle().entries()).containsExactly(PAUSED.ended(AT.plusSeconds(9)));
+        assertThat(state.watchNote().orElseThrow().kind()).isEqualTo("healthy");
+        assertThat(state.chronicle().entries()).containsExactly(PAUSED.ended(AT.plusSeconds(9)));
     }
 
     @Test
@@ -90,17 +90,17 @@ class EventRecorderTest {
                         dev.quorate.ErrorCode.NOSPACE,
                         "the database is full",
                         "delete what is not needed");
-        var notes = notes();
-        notes.standing(List.of(drift), AT);
-        notes.refused(drift.code().name(), drift.hazard(), drift.remedy(), AT);
-        notes.acting("start c-1", AT.plusSeconds(5));
-        notes.awaiting("waiting for c-1 to become healthy", AT.plusSeconds(6), AT.plusSeconds(60));
+        var events = notes();
+        events.standing(List.of(drift), AT);
+        events.refused(drift.code().name(), drift.hazard(), drift.remedy(), AT);
+        events.acting("start c-1", AT.plusSeconds(5));
+        events.awaiting("waiting for c-1 to become healthy", AT.plusSeconds(6), AT.plusSeconds(60));
         var next = notes();
         next.standing(List.of(full, drift), AT.plusSeconds(9));
         next.refused(full.code().name(), full.hazard(), full.remedy(), AT.plusSeconds(9));
         next.acting("start c-3", AT.plusSeconds(20));
 
-        var said = home.watchNote().orElseThrow();
+        var said = state.watchNote().orElseThrow();
         assertThat(said.all())
                 .extracting(ReconcileStatus::code)
                 .containsExactly("", "NOSPACE", "DRIFT");
@@ -108,8 +108,8 @@ class EventRecorderTest {
         next.standing(List.of(drift), AT.plusSeconds(30));
         next.refused(drift.code().name(), drift.hazard(), drift.remedy(), AT.plusSeconds(30));
 
-        assertThat(home.watchNote().orElseThrow().since()).isEqualTo(AT);
-        assertThat(home.chronicle().entries())
+        assertThat(state.watchNote().orElseThrow().since()).isEqualTo(AT);
+        assertThat(state.chronicle().entries())
                 .containsExactly(
                         ClusterEvent.refusal(AT, "DRIFT", drift.hazard(), drift.remedy(), "daemon"),
                         ClusterEvent.of(
@@ -129,18 +129,18 @@ class EventRecorderTest {
 
     @Test
     void recordsFlappingMemberOnlyTwice() throws IOException {
-        var notes = notes();
+        var events = notes();
         for (var second = 0; second < 60; second += 6) {
             var now = AT.plusSeconds(second);
-            notes.awaiting("waiting for c-2 to become healthy", now, now.plusSeconds(60));
-            notes.healthy("3/3 members healthy", now.plusSeconds(3));
+            events.awaiting("waiting for c-2 to become healthy", now, now.plusSeconds(60));
+            events.healthy("3/3 members healthy", now.plusSeconds(3));
         }
-        assertThat(home.watchNote().orElseThrow().since()).isEqualTo(AT.plusSeconds(6));
+        assertThat(state.watchNote().orElseThrow().since()).isEqualTo(AT.plusSeconds(6));
 
-        notes.healthy("3/3 members healthy", AT.plusSeconds(64));
+        events.healthy("3/3 members healthy", AT.plusSeconds(64));
 
-        assertThat(home.watchNote().orElseThrow().kind()).isEqualTo("healthy");
-        assertThat(home.chronicle().entries())
+        assertThat(state.watchNote().orElseThrow().kind()).isEqualTo("healthy");
+        assertThat(state.chronicle().entries())
                 .containsExactly(
                         ClusterEvent.of(AT, "wait", "waiting for c-2 to become healthy", "daemon")
                                 .ended(AT.plusSeconds(3)),
@@ -154,16 +154,16 @@ class EventRecorderTest {
 
     @Test
     void flappingMemberDoesNotEndOngoingRefusal() throws IOException {
-        var notes = notes();
-        refuse(notes, AT.minusSeconds(600));
+        var events = notes();
+        refuse(events, AT.minusSeconds(600));
         for (var second = 0; second < 60; second += 6) {
             var now = AT.plusSeconds(second);
-            notes.awaiting("waiting for c-2 to become healthy", now, now.plusSeconds(60));
-            refuse(notes, now.plusSeconds(3));
+            events.awaiting("waiting for c-2 to become healthy", now, now.plusSeconds(60));
+            refuse(events, now.plusSeconds(3));
         }
 
-        assertThat(home.watchNote().orElseThrow().code()).isEqualTo("PAUSED");
-        assertThat(home.chronicle().entries())
+        assertThat(state.watchNote().orElseThrow().code()).isEqualTo("PAUSED");
+        assertThat(state.chronicle().entries())
                 .containsExactly(
                         paused(AT.minusSeconds(600)).ended(AT),
                         ClusterEvent.of(AT, "wait", "waiting for c-2 to become healthy", "daemon")
@@ -182,30 +182,30 @@ class EventRecorderTest {
     /// applies.
     @Test
     void recordsLongWaitAfterRefusal() throws IOException {
-        var notes = notes();
+        var events = notes();
         var until = AT.plusSeconds(900);
-        refuse(notes, AT.minusSeconds(4));
-        notes.awaiting("waiting for c-4", AT.minusSeconds(2), until);
-        refuse(notes, AT);
+        refuse(events, AT.minusSeconds(4));
+        events.awaiting("waiting for c-4", AT.minusSeconds(2), until);
+        refuse(events, AT);
 
-        notes.awaiting("waiting for c-4", AT.plusSeconds(2), until);
-        assertThat(home.watchNote().orElseThrow().code()).isEqualTo("PAUSED");
+        events.awaiting("waiting for c-4", AT.plusSeconds(2), until);
+        assertThat(state.watchNote().orElseThrow().code()).isEqualTo("PAUSED");
 
-        notes.awaiting("waiting for c-4", AT.plusSeconds(60), until);
-        assertThat(home.watchNote().orElseThrow().text()).isEqualTo("waiting for c-4");
+        events.awaiting("waiting for c-4", AT.plusSeconds(60), until);
+        assertThat(state.watchNote().orElseThrow().text()).isEqualTo("waiting for c-4");
     }
 
     @Test
     void recordsNewRefusalImmediatelyDespiteFlapping() throws IOException {
-        var notes = notes();
+        var events = notes();
         for (var second = 0; second < 12; second += 6) {
             var now = AT.plusSeconds(second);
-            notes.awaiting("waiting for c-2 to become healthy", now, now.plusSeconds(60));
-            notes.healthy("3/3 members healthy", now.plusSeconds(3));
+            events.awaiting("waiting for c-2 to become healthy", now, now.plusSeconds(60));
+            events.healthy("3/3 members healthy", now.plusSeconds(3));
         }
-        refuse(notes, AT.plusSeconds(10));
+        refuse(events, AT.plusSeconds(10));
 
-        assertThat(home.watchNote().orElseThrow().code()).isEqualTo("PAUSED");
+        assertThat(state.watchNote().orElseThrow().code()).isEqualTo("PAUSED");
     }
 
     @Test
@@ -215,7 +215,7 @@ class EventRecorderTest {
         refuse(notes(), AT);
         refuse(frozen, AT.plusSeconds(5));
 
-        assertThat(home.chronicle().entries())
+        assertThat(state.chronicle().entries())
                 .containsExactly(
                         ClusterEvent.of(AT.minusSeconds(60), "wait", "c-2 exited", "daemon")
                                 .ended(AT),

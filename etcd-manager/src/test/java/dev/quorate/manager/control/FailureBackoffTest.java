@@ -57,17 +57,17 @@ class FailureBackoffTest {
     /// @param why the error message of every attempt
     /// @param code the error code with which every run gave up
     private Duration pause(PlanStep step, String why, ErrorCode code) throws IOException {
-        var setback = new FailureBackoff(nanos::get);
+        var backoff = new FailureBackoff(nanos::get);
         var run =
                 new Journal(new Nowhere())
                         .begin("1-heal", new Intent.Repair(), "daemon", "heal", 1, AT);
         for (var i = 0; i < TRIES; i++) {
             run.failed(step, why, AT);
-            setback.met(
+            backoff.met(
                     run, new OperatorException(Failure.FAILED, code, why, "", "look"), Map.of());
         }
         var begun = nanos.get();
-        while (setback.standing(step.summary(), Map.of()).isPresent()) {
+        while (backoff.standing(step.summary(), Map.of()).isPresent()) {
             nanos.addAndGet(Duration.ofSeconds(1).toNanos());
         }
         return Duration.ofNanos(nanos.get() - begun);

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 /// Tests that the poll interval and probe timeout adapt to the cluster, within bounds.
 class PollIntervalTest {
     private static final Instant NOW = Instant.parse("2026-01-01T12:00:00Z");
-    private static final int LOOKS = 60;
+    private static final int OBSERVATIONS = 60;
 
     /// The possible states of a host.
     enum Found {
@@ -40,11 +40,11 @@ class PollIntervalTest {
     private static PollInterval after(Duration took, Found... hosts) {
         var seen = Stream.of(hosts).map(PollIntervalTest::at).toList();
         var view = new ClusterView(NOW, Optional.empty(), seen);
-        var pace = PollInterval.FIRST;
-        for (var i = 0; i < LOOKS; i++) {
-            pace = pace.after(view, took);
+        var pollInterval = PollInterval.FIRST;
+        for (var i = 0; i < OBSERVATIONS; i++) {
+            pollInterval = pollInterval.after(view, took);
         }
-        return pace;
+        return pollInterval;
     }
 
     private static HostView at(Found found) {
@@ -86,11 +86,13 @@ class PollIntervalTest {
 
     @Test
     void adaptsToSlowClusterDespiteSpareHostsAndStoppedMembers() {
-        var pace = after(Duration.ofMillis(900), Found.SERVING, Found.SERVING, Found.NOTHING);
+        var pollInterval =
+                after(Duration.ofMillis(900), Found.SERVING, Found.SERVING, Found.NOTHING);
 
         assertThat(PollInterval.FIRST.deadline()).isEqualTo(Duration.ofSeconds(1));
-        assertThat(pace.deadline()).isBetween(Duration.ofSeconds(3), Duration.ofSeconds(4));
-        assertThat(pace.untilNext(true, 1)).isGreaterThan(PollInterval.FIRST.untilNext(true, 1));
+        assertThat(pollInterval.deadline()).isBetween(Duration.ofSeconds(3), Duration.ofSeconds(4));
+        assertThat(pollInterval.untilNext(true, 1))
+                .isGreaterThan(PollInterval.FIRST.untilNext(true, 1));
     }
 
     @Test

@@ -46,31 +46,31 @@ class ProbeTimeoutTest {
 
     @Test
     void usesShortTimeoutWhileInitialMembersStart() {
-        var patience = new ProbeTimeout(new Intent.Create("run-1", THREE));
+        var probeTimeout = new ProbeTimeout(new Intent.Create("run-1", THREE));
 
-        assertThat(patience.deadline()).isEqualTo(ProbeTimeout.FOUNDING);
-        patience.saw(running(2));
-        assertThat(patience.deadline()).isEqualTo(ProbeTimeout.FOUNDING);
-        patience.saw(running(3));
-        assertThat(patience.deadline()).isEqualTo(ProbeTimeout.USUAL);
+        assertThat(probeTimeout.deadline()).isEqualTo(ProbeTimeout.FOUNDING);
+        probeTimeout.saw(running(2));
+        assertThat(probeTimeout.deadline()).isEqualTo(ProbeTimeout.FOUNDING);
+        probeTimeout.saw(running(3));
+        assertThat(probeTimeout.deadline()).isEqualTo(ProbeTimeout.USUAL);
     }
 
     @Test
     void returnsToShortTimeoutWhenInitialMemberExits() {
-        var patience = new ProbeTimeout(new Intent.Restore("run-1", THREE));
+        var probeTimeout = new ProbeTimeout(new Intent.Restore("run-1", THREE));
 
-        patience.saw(running(3));
-        patience.saw(running(2));
+        probeTimeout.saw(running(3));
+        probeTimeout.saw(running(2));
 
-        assertThat(patience.deadline()).isEqualTo(ProbeTimeout.FOUNDING);
+        assertThat(probeTimeout.deadline()).isEqualTo(ProbeTimeout.FOUNDING);
     }
 
     @Test
     void usesNormalTimeoutForExistingCluster() {
-        var patience = new ProbeTimeout(new Intent.Repair());
+        var probeTimeout = new ProbeTimeout(new Intent.Repair());
 
-        assertThat(patience.deadline()).isEqualTo(ProbeTimeout.USUAL);
-        patience.saw(running(1));
-        assertThat(patience.deadline()).isEqualTo(ProbeTimeout.USUAL);
+        assertThat(probeTimeout.deadline()).isEqualTo(ProbeTimeout.USUAL);
+        probeTimeout.saw(running(1));
+        assertThat(probeTimeout.deadline()).isEqualTo(ProbeTimeout.USUAL);
     }
 }

@@ -95,10 +95,10 @@ class TwoClustersTest {
         private final Map<Long, Long> leaders = new HashMap<>();
         private final Map<Long, Queue<List<Long>>> lists = new HashMap<>();
 
-        /// @param told the successive responses; the last one repeats
-        void say(long member, long leader, List<Long> told) {
+        /// @param responses the successive responses; the last one repeats
+        void say(long member, long leader, List<Long> responses) {
             leaders.put(member, leader);
-            lists.computeIfAbsent(member, _ -> new ArrayDeque<>()).add(told);
+            lists.computeIfAbsent(member, _ -> new ArrayDeque<>()).add(responses);
         }
 
         private long at(Endpoint endpoint) {
@@ -137,8 +137,8 @@ class TwoClustersTest {
         @Override
         public MemberList members(Endpoint endpoint, boolean barrier, Duration deadline) {
             var id = at(endpoint);
-            var told = Objects.requireNonNull(lists.get(id));
-            var ids = told.size() > 1 ? told.remove() : told.element();
+            var responses = Objects.requireNonNull(lists.get(id));
+            var ids = responses.size() > 1 ? responses.remove() : responses.element();
             return new MemberList(
                     1,
                     new MemberId(id),

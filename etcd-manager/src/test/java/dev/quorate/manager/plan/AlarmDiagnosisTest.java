@@ -61,9 +61,10 @@ class AlarmDiagnosisTest {
     @Test
     void keepsAllCopiesWhenAlarmNamesNoMember() {
         var healthy = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY);
-        var nobody = "alarm:CORRUPT ";
+        var noMember = "alarm:CORRUPT ";
 
-        for (var errors : List.of(List.of(nobody), List.of(nobody, "memberID:2 alarm:CORRUPT "))) {
+        for (var errors :
+                List.of(List.of(noMember), List.of(noMember, "memberID:2 alarm:CORRUPT "))) {
             var refusal = healthy.host(1, at -> erring(at, errors)).refusal();
             assertThat(refusal.code()).isEqualTo(ErrorCode.CORRUPT);
             assertThat(refusal.hazard()).contains("rejects writes", "no member is replaced");

@@ -47,14 +47,14 @@ class DegradedConditionsTest {
     @Test
     void recordsNewDeviceNumberOfVolume() {
         var renumbered = new Signs(OptionalLong.empty(), "it lay on device 8:17", List.of());
-        var whole = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).showing(1, renumbered);
+        var healthy = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).showing(1, renumbered);
         var lacking =
                 WatchedCluster.of(HEALTHY, HEALTHY, WIPED)
                         .showing(1, renumbered)
                         .ailing(3, Kind.DATA_LOST, Duration.ofDays(9));
 
-        assertThat(whole.step()).isInstanceOf(RecordMemberId.class);
-        assertThat(whole.preview().end()).isInstanceOf(Converged.class);
+        assertThat(healthy.step()).isInstanceOf(RecordMemberId.class);
+        assertThat(healthy.preview().end()).isInstanceOf(Converged.class);
         assertThat(lacking.step()).isInstanceOf(RemoveMember.class);
     }
 

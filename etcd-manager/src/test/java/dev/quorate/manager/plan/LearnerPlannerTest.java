@@ -51,7 +51,7 @@ import java.util.OptionalLong;
 
 /// Tests when learners are promoted, removed or left to the operator who added them.
 class LearnerPlannerTest {
-    private static final Intent CONVERGE = new Intent.Reconcile();
+    private static final Intent RECONCILE = new Intent.Reconcile();
 
     @Test
     void promotesLearnerOnlyWhenVoterIsMissing() {
@@ -61,13 +61,13 @@ class LearnerPlannerTest {
 
     @Test
     void promotesLearnerThatHasCaughtUp() {
-        assertThat(first(Shape.of(HEALTHY, HEALTHY, LEARNER).decide(CONVERGE, 3)))
+        assertThat(first(Shape.of(HEALTHY, HEALTHY, LEARNER).decide(RECONCILE, 3)))
                 .isInstanceOf(PromoteLearner.class);
     }
 
     @Test
     void waitsForLaggingLearner() {
-        assertThat(Shape.of(HEALTHY, HEALTHY, LAGGING).decide(CONVERGE, 3))
+        assertThat(Shape.of(HEALTHY, HEALTHY, LAGGING).decide(RECONCILE, 3))
                 .isInstanceOf(Wait.class);
     }
 
@@ -114,8 +114,8 @@ class LearnerPlannerTest {
                         Optional.empty(),
                         new NoResponse("no answer"),
                         new HostView.Signs(OptionalLong.of(logEnd), "", List.of())));
-        var asking = shape.asking(CONVERGE);
-        var open = new OpenOperation("op-1", CONVERGE, Shape.NOW, Shape.NOW, Map.of("h3", starts));
+        var asking = shape.asking(RECONCILE);
+        var open = new OpenOperation("op-1", RECONCILE, Shape.NOW, Shape.NOW, Map.of("h3", starts));
         return new Planner()
                 .decide(
                         shape.spec(3),
@@ -140,7 +140,7 @@ class LearnerPlannerTest {
         var late = Shape.NOW.plus(Duration.ofHours(2));
 
         var decision =
-                new Planner().decide(shape.spec(3), shape.view(), shape.asking(CONVERGE), late);
+                new Planner().decide(shape.spec(3), shape.view(), shape.asking(RECONCILE), late);
 
         assertThat(first(decision)).isInstanceOf(RemoveMember.class);
     }
@@ -148,7 +148,7 @@ class LearnerPlannerTest {
     @Test
     void reportsUnexpectedLearnerAndNeverPromotesIt() {
         var shape = Shape.of(HEALTHY, HEALTHY, LEARNER);
-        var asking = shape.asking(CONVERGE);
+        var asking = shape.asking(RECONCILE);
         var unexplained =
                 new ClusterHistory(asking.open(), List.of(), Map.of(), asking.namesUsed(), "run-1");
 
@@ -173,14 +173,14 @@ class LearnerPlannerTest {
 
     @Test
     void removesLearnerOfCanceledScaleUp() {
-        var decision = Shape.of(HEALTHY, HEALTHY, HEALTHY, LEARNER).decide(CONVERGE, 1);
+        var decision = Shape.of(HEALTHY, HEALTHY, HEALTHY, LEARNER).decide(RECONCILE, 1);
 
         assertThat(first(decision)).isEqualTo(new RemoveMember(id(4), "c-4"));
     }
 
     @Test
     void promotesLearnerBeforeAddingTheNext() {
-        var preview = Shape.of(HEALTHY, HEALTHY, LEARNER).with(4).preview(CONVERGE, 5);
+        var preview = Shape.of(HEALTHY, HEALTHY, LEARNER).with(4).preview(RECONCILE, 5);
 
         assertThat(steps(preview).getFirst()).isEqualTo("PromoteLearner");
         assertThat(preview.end()).isInstanceOf(Converged.class);

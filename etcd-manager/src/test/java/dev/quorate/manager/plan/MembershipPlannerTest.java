@@ -42,7 +42,7 @@ import java.util.Optional;
 
 /// Tests that voters are replaced, removed and added in an order that preserves quorum.
 class MembershipPlannerTest {
-    private static final Intent CONVERGE = new Intent.Reconcile();
+    private static final Intent RECONCILE = new Intent.Reconcile();
 
     private static Intent replace(int id) {
         return new Intent.Replace(new MemberId(id), Optional.empty());
@@ -97,7 +97,7 @@ class MembershipPlannerTest {
     @Test
     void removesBothLostMembersOfFiveBeforeAddingAny() {
         var preview =
-                Shape.of(HEALTHY, HEALTHY, HEALTHY, WIPED, WIPED).with(2).preview(CONVERGE, 5);
+                Shape.of(HEALTHY, HEALTHY, HEALTHY, WIPED, WIPED).with(2).preview(RECONCILE, 5);
 
         var removals = steps(preview).lastIndexOf("RemoveMember");
         assertThat(removals).isLessThan(steps(preview).indexOf("AddLearner"));
@@ -156,7 +156,7 @@ class MembershipPlannerTest {
 
     @Test
     void scalesUpOneLearnerAtATime() {
-        var preview = Shape.of(HEALTHY).with(4).preview(CONVERGE, 5);
+        var preview = Shape.of(HEALTHY).with(4).preview(RECONCILE, 5);
 
         var added = 0;
         for (var step : preview.steps()) {
@@ -235,7 +235,7 @@ class MembershipPlannerTest {
         var silent = new ClusterView(Shape.NOW, Optional.empty(), hosts);
 
         var decision =
-                new Planner().decide(shape.spec(3), silent, shape.asking(CONVERGE), Shape.NOW);
+                new Planner().decide(shape.spec(3), silent, shape.asking(RECONCILE), Shape.NOW);
 
         assertThat(decision).isInstanceOf(Wait.class);
     }
@@ -246,7 +246,7 @@ class MembershipPlannerTest {
                 Shape.of(HEALTHY, HEALTHY, HEALTHY, UNKNOWN)
                         .with(1)
                         .on("3.4.23")
-                        .decide(CONVERGE, 5);
+                        .decide(RECONCILE, 5);
 
         assertThat(decision).isInstanceOf(Wait.class);
     }
@@ -257,7 +257,7 @@ class MembershipPlannerTest {
         var later = Shape.NOW.plus(PlanContext.PATIENCE);
 
         var decision =
-                new Planner().decide(shape.spec(5), shape.view(), shape.asking(CONVERGE), later);
+                new Planner().decide(shape.spec(5), shape.view(), shape.asking(RECONCILE), later);
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.VOTERS_DOWN);
         assertThat(((Refuse) decision).hazard()).contains("c-4");
@@ -267,7 +267,7 @@ class MembershipPlannerTest {
     void stopsAddingLearnersAfterThreeFailures() {
         var shape = Shape.of(HEALTHY, HEALTHY).with(1);
         var joins = Map.of("h3", 3);
-        var open = new OpenOperation("op-1", CONVERGE, Shape.NOW, Shape.NOW, Map.of(), joins);
+        var open = new OpenOperation("op-1", RECONCILE, Shape.NOW, Shape.NOW, Map.of(), joins);
         var history = new ClusterHistory(Optional.of(open), List.of(), Map.of(), 5, "run-1");
 
         var decision = new Planner().decide(shape.spec(3), shape.view(), history, Shape.NOW);
@@ -278,7 +278,10 @@ class MembershipPlannerTest {
 
     @Test
     void removesUnhealthyVoterFirstWhenScalingDown() {
-        assertThat(first(Shape.of(HEALTHY, UNKNOWN, HEALTHY, HEALTHY, HEALTHY).decide(CONVERGE, 3)))
+        assertThat(
+                        first(
+                                Shape.of(HEALTHY, UNKNOWN, HEALTHY, HEALTHY, HEALTHY)
+                                        .decide(RECONCILE, 3)))
                 .isEqualTo(new RemoveMember(id(2), "c-2"));
     }
 
@@ -286,13 +289,13 @@ class MembershipPlannerTest {
     void removesNewestFollowerWhenAllAreHealthy() {
         var shape = Shape.of(HEALTHY, HEALTHY, HEALTHY, HEALTHY, HEALTHY);
 
-        assertThat(first(shape.decide(CONVERGE, 3))).isEqualTo(new RemoveMember(id(5), "c-5"));
+        assertThat(first(shape.decide(RECONCILE, 3))).isEqualTo(new RemoveMember(id(5), "c-5"));
         assertThat(shape.view().leader().orElseThrow().member().id()).isEqualTo(id(1));
     }
 
     @Test
     void scalesDownToOneWithoutLosingQuorum() {
-        var preview = Shape.of(HEALTHY, HEALTHY, HEALTHY, HEALTHY, HEALTHY).preview(CONVERGE, 1);
+        var preview = Shape.of(HEALTHY, HEALTHY, HEALTHY, HEALTHY, HEALTHY).preview(RECONCILE, 1);
 
         assertThat(preview.end()).isInstanceOf(Converged.class);
         assertThat(preview.steps())
@@ -349,7 +352,7 @@ class MembershipPlannerTest {
 
     @Test
     void startsJoiningMemberWithCurrentMemberList() {
-        var preview = Shape.of(HEALTHY, HEALTHY).with(1).preview(CONVERGE, 3);
+        var preview = Shape.of(HEALTHY, HEALTHY).with(1).preview(RECONCILE, 3);
 
         assertThat(preview.steps())
                 .filteredOn(proceed -> proceed.step() instanceof StartMember)
@@ -365,7 +368,7 @@ class MembershipPlannerTest {
 
     @Test
     void preparesHostAndRecordsIdForEachNewMember() {
-        var preview = Shape.of(HEALTHY).with(2).preview(CONVERGE, 3);
+        var preview = Shape.of(HEALTHY).with(2).preview(RECONCILE, 3);
 
         assertThat(steps(preview)).filteredOn("PrepareHost"::equals).hasSize(2);
         assertThat(preview.steps())
@@ -447,7 +450,7 @@ class MembershipPlannerTest {
 
     @Test
     void refusesToScaleUpWithoutFreeHost() {
-        assertThat(refusal(Shape.of(HEALTHY).decide(CONVERGE, 3)))
+        assertThat(refusal(Shape.of(HEALTHY).decide(RECONCILE, 3)))
                 .isEqualTo(ErrorCode.NO_FREE_HOST);
     }
 }

@@ -36,7 +36,7 @@ import java.util.Optional;
 /// Tests the planner's general rules. Learners, membership changes and process control have their
 /// own tests.
 class PlannerTest {
-    private static final Intent CONVERGE = new Intent.Reconcile();
+    private static final Intent RECONCILE = new Intent.Reconcile();
 
     @Test
     void doesNothingWithoutOperation() {
@@ -50,27 +50,27 @@ class PlannerTest {
 
     @Test
     void convergesWhenClusterIsHealthyAndMatchesSpec() {
-        assertThat(Shape.of(HEALTHY, HEALTHY, HEALTHY).decide(CONVERGE, 3))
+        assertThat(Shape.of(HEALTHY, HEALTHY, HEALTHY).decide(RECONCILE, 3))
                 .isInstanceOf(Converged.class);
     }
 
     @Test
     void startsIntactMemberFirst() {
-        assertThat(first(Shape.of(HEALTHY, HEALTHY, DEAD).decide(CONVERGE, 5)))
+        assertThat(first(Shape.of(HEALTHY, HEALTHY, DEAD).decide(RECONCILE, 5)))
                 .isInstanceOfSatisfying(
                         StartMember.class, start -> assertThat(start.host()).isEqualTo("h3"));
     }
 
     @Test
     void startsIntactMembersWithoutQuorum() {
-        assertThat(first(Shape.of(HEALTHY, DEAD, WIPED).decide(CONVERGE, 3)))
+        assertThat(first(Shape.of(HEALTHY, DEAD, WIPED).decide(RECONCILE, 3)))
                 .isInstanceOfSatisfying(
                         StartMember.class, start -> assertThat(start.host()).isEqualTo("h2"));
     }
 
     @Test
     void startsAllMembersAfterPowerLossWithoutBootstrapping() {
-        var preview = Shape.of(DEAD, DEAD, DEAD).preview(CONVERGE, 3);
+        var preview = Shape.of(DEAD, DEAD, DEAD).preview(RECONCILE, 3);
 
         assertThat(steps(preview)).startsWith("StartMember", "StartMember", "StartMember");
         assertThat(preview.steps())
@@ -82,7 +82,7 @@ class PlannerTest {
     @Test
     void neverStartsMemberWhoseDataIsMissing() {
         for (var wanted : List.of(1, 3, 5)) {
-            var preview = Shape.of(HEALTHY, HEALTHY, WIPED).with(3).preview(CONVERGE, wanted);
+            var preview = Shape.of(HEALTHY, HEALTHY, WIPED).with(3).preview(RECONCILE, wanted);
 
             assertThat(preview.steps())
                     .noneMatch(proceed ->
@@ -93,7 +93,7 @@ class PlannerTest {
 
     @Test
     void reportsLostQuorumAndSuggestsRestore() {
-        var decision = Shape.of(HEALTHY, WIPED, WIPED).decide(CONVERGE, 3);
+        var decision = Shape.of(HEALTHY, WIPED, WIPED).decide(RECONCILE, 3);
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.QUORUM_LOST);
         assertThat(((Refuse) decision).hazard()).contains("c-2", "c-3");
@@ -112,7 +112,7 @@ class PlannerTest {
 
     @Test
     void previewHidesPlaceholderIds() {
-        var preview = Shape.of(HEALTHY, HEALTHY, HEALTHY).with(2).preview(CONVERGE, 5);
+        var preview = Shape.of(HEALTHY, HEALTHY, HEALTHY).with(2).preview(RECONCILE, 5);
 
         assertThat(preview.steps())
                 .extracting(proceed -> PlanPreview.summary(proceed.step()))
@@ -139,7 +139,7 @@ class PlannerTest {
 
     /// Returns the next decision after the given numbers of starts in the same operation.
     private static Decision afterStarts(Shape shape, Map<String, Integer> starts) {
-        var asked = shape.asking(CONVERGE).open().orElseThrow();
+        var asked = shape.asking(RECONCILE).open().orElseThrow();
         var open =
                 new OpenOperation(
                         asked.id(), asked.intent(), asked.openedAt(), asked.lastEffectAt(), starts);

@@ -35,7 +35,7 @@ class ReplacementPolicyTest {
     private static final Instant NOW = WatchedCluster.NOW;
 
     /// The remedy while members may be alive. It does not suggest a restore.
-    private static final String WHERE_TO_LOOK =
+    private static final String DIAGNOSE_REMEDY =
             "quorate cluster status -c c\nquorate member logs MEMBER -c c";
 
     private static Duration seconds(long seconds) {
@@ -130,9 +130,9 @@ class ReplacementPolicyTest {
         var two = Shape.of(HEALTHY, HEALTHY).with(3);
 
         for (var written : List.of(1, 5)) {
-            var whole = WatchedCluster.of(three).wanted(three.spec(written)).applied(3);
-            assertThat(whole.refusal().code()).isEqualTo(ErrorCode.NOT_APPLIED);
-            assertThat(whole.refusal().remedy()).isEqualTo("quorate cluster apply -c c");
+            var healthy = WatchedCluster.of(three).wanted(three.spec(written)).applied(3);
+            assertThat(healthy.refusal().code()).isEqualTo(ErrorCode.NOT_APPLIED);
+            assertThat(healthy.refusal().remedy()).isEqualTo("quorate cluster apply -c c");
             assertThat(WatchedCluster.of(two).wanted(two.spec(written)).applied(3).step())
                     .isInstanceOf(AddLearner.class);
         }
@@ -297,7 +297,7 @@ class ReplacementPolicyTest {
             }
 
             assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.QUORUM_UNCONFIRMED);
-            assertThat(cluster.refusal().remedy()).isEqualTo(WHERE_TO_LOOK);
+            assertThat(cluster.refusal().remedy()).isEqualTo(DIAGNOSE_REMEDY);
         }
     }
 
@@ -312,7 +312,7 @@ class ReplacementPolicyTest {
                         refusal -> {
                             assertThat(refusal.code()).isEqualTo(ErrorCode.QUORUM_UNCONFIRMED);
                             assertThat(refusal.hazard()).contains("h2, h3").doesNotContain("h1");
-                            assertThat(refusal.remedy()).isEqualTo(WHERE_TO_LOOK);
+                            assertThat(refusal.remedy()).isEqualTo(DIAGNOSE_REMEDY);
                         });
     }
 

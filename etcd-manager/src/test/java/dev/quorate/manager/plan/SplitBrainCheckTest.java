@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 /// Tests a cluster whose member `c-1` was started with `--force-new-cluster` and lists only itself.
 class SplitBrainCheckTest {
     private static final Shape SHAPE = Shape.of(HEALTHY, HEALTHY, HEALTHY);
-    private static final String TOLD = "c-1 and c-2 list different members";
+    private static final String CONFLICT = "c-1 and c-2 list different members";
 
     @Test
     void neverStopsRemovedMemberThatStillHasQuorum() {
@@ -55,17 +55,17 @@ class SplitBrainCheckTest {
     @ParameterizedTest
     @MethodSource("unchosen")
     void refusesOperationsDuringSplitBrain(Intent intent) {
-        var decision = decide(intent, alone(TOLD));
+        var decision = decide(intent, alone(CONFLICT));
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.SPLIT_BRAIN);
-        assertThat(decision.toString()).contains(TOLD, "quorate member stop MEMBER -c c");
+        assertThat(decision.toString()).contains(CONFLICT, "quorate member stop MEMBER -c c");
     }
 
     @Test
     void allowsOperatorToStopOneSide() {
         var stop = new Intent.Stop(List.of("h1"), true);
 
-        assertThat(first(decide(stop, alone(TOLD)))).isEqualTo(new StopMember("h1", "c-1"));
+        assertThat(first(decide(stop, alone(CONFLICT)))).isEqualTo(new StopMember("h1", "c-1"));
     }
 
     @Test

@@ -52,8 +52,8 @@ class ElectionsTest {
                     .allSatisfy(entry ->
                             assertThat(entry.remedy())
                                     .isEqualTo(
-                                            "it is tried again by itself; see what is amiss:"
-                                                    + " quorate cluster status -c c"));
+                                            "quorate cluster status -c c"
+                                                    + "  # the daemon retries automatically"));
         }
     }
 

@@ -29,11 +29,11 @@ import java.util.concurrent.TimeUnit;
 /// Tests that a lock has one holder at a time and that no holder blocks others indefinitely.
 class LockManagerTest {
     @TempDir private Path directory;
-    private LockManager holds;
+    private LockManager locks;
 
     @BeforeEach
     void open() {
-        holds = new FileLockManager(directory);
+        locks = new FileLockManager(directory);
     }
 
     private Path file(long epoch) {
@@ -70,31 +70,31 @@ class LockManagerTest {
 
     @Test
     void epochsContinueAfterLockFilesAreLost() throws IOException {
-        holds = new FileLockManager(directory, () -> 7);
+        locks = new FileLockManager(directory, () -> 7);
 
         for (var next : List.of(8L, 9L)) {
-            try (var _ = holds.take(Role.OPERATION, "cluster scale 3", "ann")) {
-                assertThat(holds.holder(Role.OPERATION).map(Holder::epoch)).contains(next);
+            try (var _ = locks.take(Role.OPERATION, "cluster scale 3", "ann")) {
+                assertThat(locks.holder(Role.OPERATION).map(Holder::epoch)).contains(next);
             }
         }
     }
 
     @Test
     void reportsHolderToSecondCaller() throws IOException {
-        try (var _ = holds.take(Role.OPERATION, "cluster scale 3", "ann")) {
-            assertThatThrownBy(() -> holds.take(Role.OPERATION, "member stop", "bob"))
+        try (var _ = locks.take(Role.OPERATION, "cluster scale 3", "ann")) {
+            assertThatThrownBy(() -> locks.take(Role.OPERATION, "member stop", "bob"))
                     .isInstanceOf(OperatorException.class)
                     .hasMessageContaining("cluster scale 3 by ann");
-            assertThat(holds.holder(Role.OPERATION).map(Holder::what)).contains("cluster scale 3");
+            assertThat(locks.holder(Role.OPERATION).map(Holder::what)).contains("cluster scale 3");
         }
-        assertThat(holds.holder(Role.OPERATION)).isEmpty();
-        holds.take(Role.OPERATION, "member stop", "bob").close();
+        assertThat(locks.holder(Role.OPERATION)).isEmpty();
+        locks.take(Role.OPERATION, "member stop", "bob").close();
     }
 
     @Test
     void rolesHaveSeparateLocks() throws IOException {
-        try (var one = holds.take(Role.OPERATION, "a", "ann");
-                var other = holds.take(Role.BACKUP, "b", "ann")) {
+        try (var one = locks.take(Role.OPERATION, "a", "ann");
+                var other = locks.take(Role.BACKUP, "b", "ann")) {
             one.check();
             other.check();
         }
@@ -104,8 +104,8 @@ class LockManagerTest {
     void takesOverFromDeadHolderWithHigherEpoch() throws IOException {
         leave(4, 1, Optional.of(new ProcessStart("an earlier boot", 7)), Instant.now());
 
-        try (var hold = holds.take(Role.OPERATION, "a", "ann")) {
-            assertThat(hold.epoch()).isEqualTo(5);
+        try (var lock = locks.take(Role.OPERATION, "a", "ann")) {
+            assertThat(lock.epoch()).isEqualTo(5);
             assertThat(file(4)).doesNotExist();
         }
     }
@@ -115,12 +115,12 @@ class LockManagerTest {
     void releasesLockWhenTakingItFails() throws IOException {
         leave(4, 1, Optional.of(new ProcessStart("an earlier boot", 7)), Instant.now());
         var obstacle = Files.createDirectories(file(3).resolve("cannot be deleted"));
-        assertThatThrownBy(() -> holds.take(Role.OPERATION, "a", "ann"))
+        assertThatThrownBy(() -> locks.take(Role.OPERATION, "a", "ann"))
                 .isInstanceOf(IOException.class);
 
         Files.delete(obstacle);
 
-        holds.take(Role.OPERATION, "b", "bob").close();
+        locks.take(Role.OPERATION, "b", "bob").close();
     }
 
     /// A pid from another container refers to a different process here, or to none.
@@ -129,8 +129,8 @@ class LockManagerTest {
         var start = Optional.of(new ProcessStart("this boot", 7));
         leave(4, Integer.MAX_VALUE, start, "pid:[1]", Instant.now());
 
-        assertThat(holds.holder(Role.OPERATION)).isPresent();
-        assertThatThrownBy(() -> holds.take(Role.OPERATION, "a", "ann"))
+        assertThat(locks.holder(Role.OPERATION)).isPresent();
+        assertThatThrownBy(() -> locks.take(Role.OPERATION, "a", "ann"))
                 .hasMessageContaining("member replace by ann");
     }
 
@@ -140,11 +140,11 @@ class LockManagerTest {
         var claim = directory.resolve("operation.claim.json");
         leave(1, ProcessHandle.current().pid(), startOfThisProcess(), Instant.now());
         Files.move(file(1), claim);
-        assertThat(holds.claimant(Role.OPERATION)).isPresent();
+        assertThat(locks.claimant(Role.OPERATION)).isPresent();
 
         Files.setLastModifiedTime(claim, FileTime.from(Instant.now().minusSeconds(60)));
 
-        assertThat(holds.claimant(Role.OPERATION)).isEmpty();
+        assertThat(locks.claimant(Role.OPERATION)).isEmpty();
     }
 
     /// After a clock change, each JVM computes a different wall clock start time for the same
@@ -153,14 +153,14 @@ class LockManagerTest {
     void holderStaysAliveAfterClockChange() throws IOException {
         leave(4, ProcessHandle.current().pid(), startOfThisProcess(), Instant.now());
 
-        assertThat(holds.holder(Role.OPERATION)).isPresent();
-        assertThatThrownBy(() -> holds.take(Role.OPERATION, "a", "ann"))
+        assertThat(locks.holder(Role.OPERATION)).isPresent();
+        assertThatThrownBy(() -> locks.take(Role.OPERATION, "a", "ann"))
                 .hasMessageContaining("member replace by ann");
     }
 
     @Test
     void hungHolderLosesLockAndDetectsIt() throws IOException {
-        var first = holds.take(Role.OPERATION, "a", "ann");
+        var first = locks.take(Role.OPERATION, "a", "ann");
         var hung = first.epoch();
         Files.delete(file(hung));
         leave(hung, ProcessHandle.current().pid(), startOfThisProcess(), Instant.EPOCH);
@@ -171,7 +171,7 @@ class LockManagerTest {
                 startOfThisProcess(),
                 Instant.now().minusSeconds(60));
 
-        try (var second = holds.take(Role.OPERATION, "b", "bob")) {
+        try (var second = locks.take(Role.OPERATION, "b", "bob")) {
             second.check();
             assertThatThrownBy(first::check)
                     .isInstanceOfSatisfying(
@@ -188,7 +188,7 @@ class LockManagerTest {
                 startOfThisProcess(),
                 Instant.now().minusSeconds(60));
         var beating = new CountDownLatch(1);
-        var heart =
+        var heartbeatThread =
                 Thread.ofVirtual()
                         .start(() -> {
                             try {
@@ -200,19 +200,19 @@ class LockManagerTest {
                             }
                         });
 
-        assertThatThrownBy(() -> holds.take(Role.OPERATION, "a", "bob"))
+        assertThatThrownBy(() -> locks.take(Role.OPERATION, "a", "bob"))
                 .isInstanceOf(OperatorException.class);
-        heart.join();
+        heartbeatThread.join();
     }
 
     @Test
     void daemonYieldsLockToCommand() throws Exception {
-        var daemon = holds.takeYielding(Role.OPERATION, "healing", "daemon");
+        var daemon = locks.takeYielding(Role.OPERATION, "healing", "daemon");
         var giving =
                 Thread.ofVirtual()
                         .start(() -> {
                             try {
-                                while (holds.claimant(Role.OPERATION).isEmpty()) {
+                                while (locks.claimant(Role.OPERATION).isEmpty()) {
                                     Thread.onSpinWait();
                                 }
                                 daemon.close();
@@ -221,18 +221,18 @@ class LockManagerTest {
                             }
                         });
 
-        try (var hold = holds.claim(Role.OPERATION, "member stop", "ann", Duration.ZERO)) {
-            hold.check();
-            assertThat(holds.claimant(Role.OPERATION)).isEmpty();
+        try (var lock = locks.claim(Role.OPERATION, "member stop", "ann", Duration.ZERO)) {
+            lock.check();
+            assertThat(locks.claimant(Role.OPERATION)).isEmpty();
         }
         giving.join();
     }
 
     @Test
     void waitsForAnotherCommandOnlyUntilTimeout() throws Exception {
-        try (var _ = holds.take(Role.OPERATION, "cluster scale 3", "ann")) {
+        try (var _ = locks.take(Role.OPERATION, "cluster scale 3", "ann")) {
             assertThatThrownBy(() ->
-                            holds.claim(
+                            locks.claim(
                                     Role.OPERATION, "member stop", "bob", Duration.ofMillis(300)))
                     .isInstanceOf(OperatorException.class)
                     .hasMessageContaining("cluster scale 3 by ann");

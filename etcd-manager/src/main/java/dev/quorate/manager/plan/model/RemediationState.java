@@ -86,7 +86,7 @@ public record RemediationState(
     /// Returns how long a member has had a condition, or zero if it does not have it.
     public Duration lasting(MemberId id, MemberCondition.Kind kind) {
         return Optional.ofNullable(ailments.get(id))
-                .filter(ailment -> ailment.kind() == kind)
+                .filter(condition -> condition.kind() == kind)
                 .map(MemberCondition::lasting)
                 .orElse(Duration.ZERO);
     }

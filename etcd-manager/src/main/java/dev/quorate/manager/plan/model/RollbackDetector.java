@@ -21,18 +21,18 @@ public final class RollbackDetector {
     /// Returns a view in which stopped members with rolled-back data are marked as corrupt.
     ///
     /// @param seen the highest applied index observed for each member
-    /// @param ailments the daemon's conditions, the only evidence once a rolled-back member has run
-    ///   and caught up
+    /// @param conditions the daemon's conditions, the only evidence once a rolled-back member has
+    ///   run and caught up
     public static ClusterView marked(
-            ClusterView view, Map<MemberId, Long> seen, Map<MemberId, MemberCondition> ailments) {
-        var hosts = view.hosts().stream().map(host -> marked(host, seen, ailments)).toList();
+            ClusterView view, Map<MemberId, Long> seen, Map<MemberId, MemberCondition> conditions) {
+        var hosts = view.hosts().stream().map(host -> marked(host, seen, conditions)).toList();
         return hosts.equals(view.hosts())
                 ? view
                 : new ClusterView(view.at(), view.membership(), hosts);
     }
 
     private static HostView marked(
-            HostView host, Map<MemberId, Long> seen, Map<MemberId, MemberCondition> ailments) {
+            HostView host, Map<MemberId, Long> seen, Map<MemberId, MemberCondition> conditions) {
         var id = host.identity().filter(record -> !record.ofOthers()).flatMap(DataOwner::id);
         if (id.isEmpty() || host.running() || host.data() != Data.PRESENT) {
             return host;
@@ -47,7 +47,7 @@ public final class RollbackDetector {
                                             host.signs().logEnd().orElseThrow(),
                                             seen.get(id.get()))));
         }
-        return remembered(id.get(), ailments)
+        return remembered(id.get(), conditions)
                 ? host.blaming(
                         new Trouble(true, false, "rolled back: the member ran with an older log"))
                 : host;
@@ -65,9 +65,9 @@ public final class RollbackDetector {
                 && host.signs().logEnd().getAsLong() < known.get();
     }
 
-    public static boolean remembered(MemberId id, Map<MemberId, MemberCondition> ailments) {
-        return Optional.ofNullable(ailments.get(id))
-                .filter(ailment -> ailment.kind() == MemberCondition.Kind.ROLLED_BACK)
+    public static boolean remembered(MemberId id, Map<MemberId, MemberCondition> conditions) {
+        return Optional.ofNullable(conditions.get(id))
+                .filter(condition -> condition.kind() == MemberCondition.Kind.ROLLED_BACK)
                 .isPresent();
     }
 }

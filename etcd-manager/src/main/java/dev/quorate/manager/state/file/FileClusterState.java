@@ -189,8 +189,9 @@ public final class FileClusterState implements ClusterState {
         return Files.exists(file) ? StateDirectory.read(file, Suspensions.class) : Suspensions.NONE;
     }
 
-    public void writeOrders(Suspensions orders) throws IOException {
-        new RecordFile<>(records().resolve("suspensions.json"), Suspensions.class).write(orders);
+    public void writeOrders(Suspensions suspensions) throws IOException {
+        new RecordFile<>(records().resolve("suspensions.json"), Suspensions.class)
+                .write(suspensions);
     }
 
     @Override
@@ -202,14 +203,14 @@ public final class FileClusterState implements ClusterState {
         var byId = new TreeMap<MemberId, MemberCondition>();
         StateDirectory.read(file, Conditions.class)
                 .conditions()
-                .forEach((id, ailment) -> byId.put(MemberId.parse(id), ailment));
+                .forEach((id, condition) -> byId.put(MemberId.parse(id), condition));
         return byId;
     }
 
     @Override
-    public void writeAilments(Map<MemberId, MemberCondition> ailments) throws IOException {
+    public void writeAilments(Map<MemberId, MemberCondition> conditions) throws IOException {
         var byText = new TreeMap<String, MemberCondition>();
-        ailments.forEach((id, ailment) -> byText.put(id.toString(), ailment));
+        conditions.forEach((id, condition) -> byText.put(id.toString(), condition));
         new RecordFile<>(records().resolve("conditions.json"), Conditions.class)
                 .write(new Conditions(1, byText));
     }
@@ -232,9 +233,9 @@ public final class FileClusterState implements ClusterState {
     }
 
     @Override
-    public void write(ReconcileStatus note) throws IOException {
+    public void write(ReconcileStatus status) throws IOException {
         new RecordFile<>(records().resolve("reconcile-status.json"), ReconcileStatus.class)
-                .write(note);
+                .write(status);
     }
 
     public EventLog chronicle() throws IOException {

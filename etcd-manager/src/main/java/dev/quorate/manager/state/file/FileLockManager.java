@@ -58,34 +58,34 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
     private static final Duration YIELD_MAX = Duration.ofSeconds(40);
 
     @Override
-    public HeldLock take(Role role, String what, String person) throws IOException {
-        return take(role, what, person, false);
+    public HeldLock take(Role role, String what, String user) throws IOException {
+        return take(role, what, user, false);
     }
 
     @Override
-    public HeldLock takeYielding(Role role, String what, String person) throws IOException {
-        return take(role, what, person, true);
+    public HeldLock takeYielding(Role role, String what, String user) throws IOException {
+        return take(role, what, user, true);
     }
 
     @Override
-    public HeldLock claim(Role role, String what, String person, Duration patience)
+    public HeldLock claim(Role role, String what, String user, Duration timeout)
             throws IOException, InterruptedException {
         var begun = System.nanoTime();
         try {
             while (true) {
                 try {
-                    return take(role, what, person, false);
+                    return take(role, what, user, false);
                 } catch (OperatorException busy) {
                     if (busy.failure() != Failure.BUSY) {
                         throw busy;
                     }
                     var yields = holder(role).map(Holder::yields).orElse(true);
                     var waited = Duration.ofNanos(System.nanoTime() - begun);
-                    if (waited.compareTo(yields ? longer(patience, YIELD_MAX) : patience) >= 0) {
+                    if (waited.compareTo(yields ? longer(timeout, YIELD_MAX) : timeout) >= 0) {
                         throw busy;
                     }
                     if (yields) {
-                        ask(role, what, person);
+                        ask(role, what, user);
                     }
                 }
                 LockSupport.parkNanos(LOOK_AGAIN.toNanos());
@@ -102,9 +102,9 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
         return one.compareTo(other) > 0 ? one : other;
     }
 
-    private void ask(Role role, String what, String person) throws IOException {
+    private void ask(Role role, String what, String user) throws IOException {
         new RecordFile<>(directory.resolve(claim(role)), Holder.class)
-                .write(self(what, person, false, 0));
+                .write(self(what, user, false, 0));
     }
 
     @Override
@@ -116,15 +116,14 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
                 .filter(_ -> modified(file).filter(FileLockManager::fresh).isPresent());
     }
 
-    private HeldLock take(Role role, String what, String person, boolean yields)
-            throws IOException {
+    private HeldLock take(Role role, String what, String user, boolean yields) throws IOException {
         StateDirectory.requireWritable(directory);
         var current = current(role);
         if (current.isPresent() && alive(role, current.get())) {
             throw LockManager.busy(current.get());
         }
         long last = current.isPresent() ? current.get().epoch() : past(role);
-        var mine = self(what, person, yields, last + 1);
+        var mine = self(what, user, yields, last + 1);
         var file = file(role, mine.epoch());
         var draft = file.resolveSibling("." + UUID.randomUUID() + ".partial");
         try {
@@ -135,7 +134,7 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
         } finally {
             Files.deleteIfExists(draft);
         }
-        var hold = new FileHold(role, mine, file);
+        var lock = new FileHold(role, mine, file);
         var taken = false;
         try {
             var epochs = epochs(role);
@@ -146,11 +145,11 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
                 Files.deleteIfExists(file(role, earlier));
             }
             taken = true;
-            return hold;
+            return lock;
         } finally {
             if (!taken) {
                 // Otherwise the heartbeat would continue until this process exits.
-                hold.close();
+                lock.close();
             }
         }
     }
@@ -165,14 +164,14 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
         return epochs(role).isEmpty() ? highest : 0;
     }
 
-    private static Holder self(String what, String person, boolean yields, long epoch) {
+    private static Holder self(String what, String user, boolean yields, long epoch) {
         var self = ProcessHandle.current();
         return new Holder(
                 what,
                 self.pid(),
                 ProcessStart.of(self.pid()),
                 ProcessStart.namespace(),
-                person,
+                user,
                 yields,
                 epoch,
                 Instant.now(),
@@ -284,7 +283,7 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
         private final Role role;
         private final Holder mine;
         private final Path file;
-        private final Thread heart;
+        private final Thread heartbeatThread;
         private volatile boolean ended;
 
         private FileHold(Role role, Holder mine, Path file) {
@@ -292,7 +291,7 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
             this.mine = mine;
             this.file = file;
             // Use a platform thread, because hung disks can block all carriers of virtual threads.
-            this.heart = Thread.ofPlatform().daemon().name("heartbeat").start(this::beat);
+            this.heartbeatThread = Thread.ofPlatform().daemon().name("heartbeat").start(this::beat);
         }
 
         @Override
@@ -331,7 +330,7 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
             if (last()) {
                 new RecordFile<>(file, Holder.class).write(mine.letGo());
             }
-            LockSupport.unpark(heart);
+            LockSupport.unpark(heartbeatThread);
         }
     }
 }

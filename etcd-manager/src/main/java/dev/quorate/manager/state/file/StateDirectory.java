@@ -50,15 +50,15 @@ public final class StateDirectory {
     ///
     /// @throws OperatorException if this user may not read it
     public static StateDirectory open(Path root) throws IOException {
-        var home = new StateDirectory(root);
+        var opened = new StateDirectory(root);
         try {
-            home.identity = Optional.of(read(home.file(), Identity.class));
+            opened.identity = Optional.of(read(opened.file(), Identity.class));
         } catch (NoSuchFileException _) {
             // The directory has not been initialized yet.
         } catch (AccessDeniedException closed) {
-            throw ofAnother(root, owner(home.file()), "read", closed);
+            throw ofAnother(root, owner(opened.file()), "read", closed);
         }
-        return home;
+        return opened;
     }
 
     /// Refuses to write to the state directory of a newer version or of another user. A newer
@@ -176,13 +176,13 @@ public final class StateDirectory {
         if (!Files.isDirectory(drills)) {
             return List.of();
         }
-        var homes = new ArrayList<StateDirectory>();
+        var directories = new ArrayList<StateDirectory>();
         try (var places = Files.newDirectoryStream(drills, Files::isDirectory)) {
             for (var place : places) {
-                homes.add(open(place));
+                directories.add(open(place));
             }
         }
-        return homes;
+        return directories;
     }
 
     /// Returns the default backup store.

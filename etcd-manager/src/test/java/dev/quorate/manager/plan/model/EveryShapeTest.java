@@ -291,8 +291,8 @@ class EveryShapeTest {
             case StartMember start -> checkStart(what, view, start);
             case PlanStep.PrepareHost permit ->
                     assertThat(view.host(permit.host()).orElseThrow().vacant()).as(what).isTrue();
-            case PlanStep.QuarantineData aside -> {
-                var host = view.host(aside.host()).orElseThrow();
+            case PlanStep.QuarantineData quarantine -> {
+                var host = view.host(quarantine.host()).orElseThrow();
                 assertThat(host.running()).as(what).isFalse();
                 if (!(intent instanceof Intent.Destroy)) {
                     assertThat(memberOn(view, host)).as(what).isEmpty();
@@ -313,12 +313,12 @@ class EveryShapeTest {
             RemoveMember remove,
             long voters,
             long healthy) {
-        var victim = view.member(remove.id()).orElseThrow();
-        if (victim.member().learner()) {
+        var target = view.member(remove.id()).orElseThrow();
+        if (target.member().learner()) {
             return;
         }
         assertThat(view.learners()).as(what).isEmpty();
-        var left = healthy - (serves(victim) ? 1 : 0);
+        var left = healthy - (serves(target) ? 1 : 0);
         assertThat(left).as(what).isGreaterThanOrEqualTo((voters - 1) / 2 + 1);
         assertThat(view.leader().map(leader -> leader.member().id()))
                 .as(what)

@@ -223,10 +223,12 @@ public record Shape(List<Condition> members, int spares, EtcdVersion version) {
 
     /// Returns a state in which every unhealthy member has exceeded all grace periods.
     private RemediationState longAiling() {
-        var ailments = new HashMap<MemberId, MemberCondition>();
+        var conditions = new HashMap<MemberId, MemberCondition>();
         MemberCondition.after(Map.of(), view(), Map.of(), Duration.ZERO)
-                .forEach((id, ailment) ->
-                        ailments.put(id, new MemberCondition(ailment.kind(), Duration.ofDays(30))));
+                .forEach((id, memberCondition) ->
+                        conditions.put(
+                                id,
+                                new MemberCondition(memberCondition.kind(), Duration.ofDays(30))));
         var voters = new HashSet<MemberId>();
         for (int i = 1; i <= members.size(); i++) {
             if (!members.get(i - 1).learner()) {
@@ -234,7 +236,7 @@ public record Shape(List<Condition> members, int spares, EtcdVersion version) {
             }
         }
         return new RemediationState(
-                ailments,
+                conditions,
                 Map.of(),
                 Set.of(),
                 voters,

@@ -206,11 +206,11 @@ public record WatchedCluster(
     }
 
     public WatchedCluster ailing(int member, MemberCondition.Kind kind, Duration lasting) {
-        var ailments = new HashMap<>(vigil.ailments());
-        ailments.put(new MemberId(member), new MemberCondition(kind, lasting));
+        var conditions = new HashMap<>(vigil.ailments());
+        conditions.put(new MemberId(member), new MemberCondition(kind, lasting));
         return remembered(
                 new RemediationState(
-                        ailments,
+                        conditions,
                         vigil.restarts(),
                         vigil.stopped(),
                         vigil.voters(),
@@ -290,8 +290,8 @@ public record WatchedCluster(
                         Optional.of(members)));
     }
 
-    WatchedCluster paused(String reason, String person) {
-        return ordered(new Suspensions(Optional.of(new Pause(reason, person, NOW)), Map.of()));
+    WatchedCluster paused(String reason, String user) {
+        return ordered(new Suspensions(Optional.of(new Pause(reason, user, NOW)), Map.of()));
     }
 
     /// Puts a member into maintenance.
@@ -300,7 +300,7 @@ public record WatchedCluster(
         return ordered(new Suspensions(Optional.empty(), Map.of("h" + member, order)));
     }
 
-    private WatchedCluster ordered(Suspensions orders) {
+    private WatchedCluster ordered(Suspensions suspensions) {
         return remembered(
                 new RemediationState(
                         vigil.ailments(),
@@ -309,7 +309,7 @@ public record WatchedCluster(
                         vigil.voters(),
                         vigil.replacements(),
                         vigil.additions(),
-                        orders,
+                        suspensions,
                         vigil.applied()));
     }
 

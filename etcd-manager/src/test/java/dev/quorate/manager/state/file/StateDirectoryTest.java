@@ -29,24 +29,24 @@ class StateDirectoryTest {
     void missingDirectoryReadsAsEmptyAndIsNotCreated() throws IOException {
         var root = directory.resolve("state/quorate");
 
-        var home = StateDirectory.open(root);
+        var stateDirectory = StateDirectory.open(root);
 
-        assertThat(home.clusters()).isEmpty();
-        assertThat(home.cluster("dev")).isEmpty();
-        assertThat(home.store()).isEqualTo(root.resolve("store"));
+        assertThat(stateDirectory.clusters()).isEmpty();
+        assertThat(stateDirectory.cluster("dev")).isEmpty();
+        assertThat(stateDirectory.store()).isEqualTo(root.resolve("store"));
         assertThat(directory.resolve("state")).doesNotExist();
     }
 
     @Test
     void firstWriteCreatesDirectoryWithStableIdentity() throws IOException {
         var root = directory.resolve("state/quorate");
-        var home = StateDirectory.open(root);
+        var stateDirectory = StateDirectory.open(root);
 
-        try (var _ = home.lock()) {
+        try (var _ = stateDirectory.lock()) {
             assertThat(root.resolve("instance.json")).exists();
         }
 
-        assertThat(home.managerUid())
+        assertThat(stateDirectory.managerUid())
                 .isEqualTo(StateDirectory.open(root).managerUid())
                 .isEqualTo(StateDirectory.open(root).managerUid());
     }
@@ -71,15 +71,15 @@ class StateDirectoryTest {
         Files.writeString(
                 directory.resolve("instance.json"), "{\"format\": 2, \"managerUid\": \"x\"}");
 
-        var home = StateDirectory.open(directory);
+        var stateDirectory = StateDirectory.open(directory);
 
-        assertThat(home.managerUid()).isEqualTo("x");
+        assertThat(stateDirectory.managerUid()).isEqualTo("x");
         assertThat(cluster.writable()).isFalse();
         assertThat(cluster.locks().holder(Role.OPERATION)).isEmpty();
         for (ThrowingCallable write :
                 List.<ThrowingCallable>of(
-                        home::lock,
-                        home::choosingPorts,
+                        stateDirectory::lock,
+                        stateDirectory::choosingPorts,
                         () -> cluster.locks().take(Role.OPERATION, "cluster apply", "ann"),
                         () -> bringKeysBack(cluster))) {
             assertThatExceptionOfType(OperatorException.class)
@@ -90,13 +90,13 @@ class StateDirectoryTest {
 
     @Test
     void inaccessibleDirectoryFailsInsteadOfReadingAsEmpty() throws IOException {
-        var home = Files.createDirectory(directory.resolve("home"));
-        Files.setPosixFilePermissions(home, Set.of());
-        assumeTrue(!Files.isReadable(home), "this user may read everything");
+        var stateDirectory = Files.createDirectory(directory.resolve("home"));
+        Files.setPosixFilePermissions(stateDirectory, Set.of());
+        assumeTrue(!Files.isReadable(stateDirectory), "this user may read everything");
 
         assertThatExceptionOfType(OperatorException.class)
-                .isThrownBy(() -> StateDirectory.open(home))
-                .withMessageContaining("belongs to " + Files.getOwner(home).getName());
+                .isThrownBy(() -> StateDirectory.open(stateDirectory))
+                .withMessageContaining("belongs to " + Files.getOwner(stateDirectory).getName());
     }
 
     private UserPrincipal another() throws IOException {
@@ -109,32 +109,35 @@ class StateDirectoryTest {
     /// Read-only commands need scratch space too.
     @Test
     void directoriesCreatedByRootBelongToOwner() throws IOException {
-        var home = StateDirectory.open(directory.resolve("home"));
-        var cluster = home.newCluster("dev");
+        var stateDirectory = StateDirectory.open(directory.resolve("home"));
+        var cluster = stateDirectory.newCluster("dev");
         var another = another();
-        Files.setOwner(home.root(), another);
+        Files.setOwner(stateDirectory.root(), another);
         Files.setOwner(cluster.directory(), another);
 
-        assertThat(Files.getOwner(home.scratch())).isEqualTo(another);
+        assertThat(Files.getOwner(stateDirectory.scratch())).isEqualTo(another);
         assertThat(Files.getOwner(cluster.scratch())).isEqualTo(another);
     }
 
     @Test
     void directoryOfAnotherUserIsReadOnly() throws IOException {
-        var home = StateDirectory.open(directory.resolve("home"));
-        var cluster = home.newCluster("dev");
+        var stateDirectory = StateDirectory.open(directory.resolve("home"));
+        var cluster = stateDirectory.newCluster("dev");
         cluster.locks().take(Role.OPERATION, "cluster create dev", "ann").close();
         var another = another();
         assertThat(cluster.writable()).isTrue();
-        Files.setOwner(home.root().resolve("instance.json"), another);
+        Files.setOwner(stateDirectory.root().resolve("instance.json"), another);
 
         assertThat(cluster.writable()).isFalse();
         assertThat(cluster.locks().holder(Role.OPERATION)).isEmpty();
         for (ThrowingCallable write :
                 List.<ThrowingCallable>of(
-                        home::lock,
-                        home::choosingPorts,
-                        () -> home.watch().takeYielding(Role.LEADER, "daemon run", "daemon"),
+                        stateDirectory::lock,
+                        stateDirectory::choosingPorts,
+                        () ->
+                                stateDirectory
+                                        .watch()
+                                        .takeYielding(Role.LEADER, "daemon run", "daemon"),
                         () ->
                                 cluster.locks()
                                         .claim(
@@ -149,7 +152,7 @@ class StateDirectoryTest {
                     .satisfies(refused ->
                             assertThat(refused.remedy())
                                     .startsWith("sudo -u ")
-                                    .contains("QUORATE_HOME=" + home.root()));
+                                    .contains("QUORATE_HOME=" + stateDirectory.root()));
         }
     }
 
