@@ -78,6 +78,16 @@
             <groupId>org.snakeyaml</groupId>
             <artifactId>snakeyaml-engine</artifactId>
         </dependency>
+        <!-- Evaluates cron expressions. -->
+        <dependency>
+            <groupId>org.quartz-scheduler</groupId>
+            <artifactId>quartz</artifactId>
+        </dependency>
+        <!-- Validates age public keys in the spec. -->
+        <dependency>
+            <groupId>com.exceptionfactory.jagged</groupId>
+            <artifactId>jagged-bech32</artifactId>
+        </dependency>
         <!-- Reads and writes JSON records. -->
         <dependency>
             <groupId>tools.jackson.core</groupId>

@@ -1,37 +1,37 @@
 package dev.quorate;
 
-/// The ways in which a command can end badly, each with its documented exit code.
+/// The categories of command failure, each with its documented exit code.
 ///
-/// Codes 3 (done with warnings) and 4 (critical health) are results, not failures, and belong to
-/// the command line.
+/// Exit codes 3 (completed with warnings) and 4 (critical health) are results rather than failures,
+/// and are defined by the CLI.
 public enum Failure {
-    /// It was attempted and did not succeed.
+    /// The operation was attempted and failed.
     FAILED(1),
-    /// Usage or bad input; nothing was attempted.
+    /// Usage error or invalid input; nothing was attempted.
     BAD_INPUT(2),
     /// The named cluster, member, backup or file does not exist.
     NOT_FOUND(5),
-    /// An interlock refused; nothing was changed.
+    /// A safety check refused the operation; nothing was changed.
     REFUSED(6),
-    /// A confirmation was needed and not given.
+    /// A required confirmation was not given.
     UNCONFIRMED(7),
-    /// The restore target lies outside what can be restored.
+    /// The restore target cannot be restored from the available backups.
     TARGET_UNREACHABLE(8),
-    /// Another person's operation holds the cluster.
+    /// Another operation holds the cluster lock.
     BUSY(9),
-    /// No member of the cluster answered.
+    /// No member of the cluster responded.
     CLUSTER_UNREACHABLE(10),
-    /// The store cannot be reached or denies access.
+    /// The backup store is unreachable or denies access.
     STORE_UNREACHABLE(11),
-    /// A key or signature is not the right one.
+    /// A key or signature does not match.
     WRONG_KEY(12),
-    /// What was read is not what was written.
+    /// The data that was read differs from the data that was written.
     MISMATCH(13),
     /// A deadline passed; the operation stopped at a safe step and can be resumed.
     TIMED_OUT(14),
-    /// A host could not be used: access, rights or its file system.
+    /// A host could not be used because of an access, permission or file system error.
     HOST_ACCESS(15),
-    /// A person interrupted it.
+    /// The user interrupted the command.
     INTERRUPTED(130);
 
     private final int exitCode;
@@ -40,7 +40,7 @@ public enum Failure {
         this.exitCode = exitCode;
     }
 
-    /// The process exit code of this failure, as listed in `docs/reference/exit-codes.md`.
+    /// Returns the process exit code, as listed in `docs/reference/exit-codes.md`.
     public int exitCode() {
         return exitCode;
     }

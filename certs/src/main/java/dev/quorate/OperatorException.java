@@ -5,10 +5,9 @@ import org.jspecify.annotations.Nullable;
 import java.util.Map;
 import java.util.Objects;
 
-/// A failure that a human has to act on: what happened, what is unchanged, and what to type next.
+/// An error that an operator must act on: what happened, what is unchanged, and what to do next.
 ///
-/// It is thrown where the remedy is known and caught once, by the command line, which prints it and
-/// exits with [Failure#exitCode()].
+/// It is thrown where the remedy is known. The CLI prints it and exits with [Failure#exitCode()].
 public final class OperatorException extends RuntimeException {
     private final Failure failure;
     private final ErrorCode code;
@@ -16,17 +15,15 @@ public final class OperatorException extends RuntimeException {
     private final String remedy;
     private final Map<String, Object> details;
 
-    /// @param failure the kind of failure, which decides the exit code
-    /// @param code stable identifier in capitals and underscores, for example `QUORUM_LOST`
-    /// @param problem one sentence: what happened, with names and numbers
-    /// @param unchanged one sentence: what was left as it was
-    /// @param remedy the next command or action
+    /// @param failure the category, which determines the exit code
+    /// @param problem the result and its cause, in lowercase and without a final period
+    /// @param unchanged a full sentence that says what was not changed
+    /// @param remedy the next commands or actions, one per line
     public OperatorException(
             Failure failure, ErrorCode code, String problem, String unchanged, String remedy) {
         this(failure, code, problem, unchanged, remedy, null);
     }
 
-    /// As above, keeping the cause.
     public OperatorException(
             Failure failure,
             ErrorCode code,
@@ -53,21 +50,19 @@ public final class OperatorException extends RuntimeException {
         this.details = Map.copyOf(details);
     }
 
-    /// The same with a fact for programs, which take it from the error's document.
+    /// Returns a copy with one entry for the `details` of the JSON error.
     ///
-    /// @param fact text, number, list or record
+    /// @param fact a string, number, list or record
     public OperatorException with(String name, Object fact) {
         return new OperatorException(
                 failure, code, problem(), unchanged, remedy, Map.of(name, fact), getCause());
     }
 
-    /// The same with another remedy.
     public OperatorException withRemedy(String next) {
         return new OperatorException(
                 failure, code, problem(), unchanged, next, details, getCause());
     }
 
-    /// The same with other words on what became of things.
     public OperatorException withUnchanged(String as) {
         return new OperatorException(failure, code, problem(), as, remedy, details, getCause());
     }

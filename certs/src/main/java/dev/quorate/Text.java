@@ -11,7 +11,7 @@ import java.util.Locale;
 
 /// Formats sizes, durations, times and counts for messages.
 public final class Text {
-    /// What fits on a line for a person.
+    /// The maximum width of an output line.
     public static final int COLUMNS_MAX = 120;
 
     private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB"};
@@ -59,7 +59,7 @@ public final class Text {
         return String.format(Locale.ROOT, "%.1f", value).replace(".0", "") + " " + UNITS[unit];
     }
 
-    /// The two largest units, such as `2d6h` or `41m`.
+    /// Returns the two largest units, such as `2d6h` or `41m`.
     public static String age(Duration duration) {
         var seconds = Math.max(0, duration.toSeconds());
         if (seconds < 60) {
@@ -80,12 +80,12 @@ public final class Text {
                 + (seconds % 86_400 / 3600 > 0 ? seconds % 86_400 / 3600 + "h" : "");
     }
 
-    /// RFC 3339 in UTC, to the second.
+    /// Returns RFC 3339 in UTC, to the second.
     public static String time(Instant instant) {
         return instant.truncatedTo(ChronoUnit.SECONDS).toString();
     }
 
-    /// RFC 3339 in UTC, to the millisecond.
+    /// Returns RFC 3339 in UTC, to the millisecond.
     public static String exactTime(Instant instant) {
         return EXACT.format(instant);
     }
@@ -94,15 +94,14 @@ public final class Text {
         return String.format(Locale.ROOT, "%.2fs", duration.toMillis() / 1000.0);
     }
 
-    /// The text, or its beginning and an ellipsis where it is too long for a column.
+    /// Truncates text to `lengthMax` characters, ending in an ellipsis.
     public static String shortened(String text, int lengthMax) {
         return text.length() <= lengthMax ? text : text.substring(0, lengthMax - 1) + "…";
     }
 
-    /// The text in lines of at most [#COLUMNS_MAX], broken between words; a longer word stays
-    /// whole.
+    /// Wraps text between words at [#COLUMNS_MAX]. Longer words are not split.
     ///
-    /// @param further what every line but the first begins with
+    /// @param further the prefix of every line after the first
     public static List<String> wrapped(String text, String further) {
         var lines = new ArrayList<String>();
         var rest = text;
@@ -122,8 +121,7 @@ public final class Text {
         return lines;
     }
 
-    /// The same text without control characters, which could drive the terminal of whoever reads
-    /// it.
+    /// Replaces control and bidirectional characters, which could manipulate a terminal, with `?`.
     public static String printable(String text) {
         return text.codePoints()
                 .map(c -> Character.isISOControl(c) || isBidirectional(c) ? '?' : c)

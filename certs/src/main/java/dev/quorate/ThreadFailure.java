@@ -3,12 +3,12 @@ package dev.quorate;
 import java.io.IOException;
 import java.util.concurrent.ExecutionException;
 
-/// What work on another thread threw, for the one who waited for it.
+/// Unwraps the exception of a task that ran on another thread.
 public final class ThreadFailure {
     private ThreadFailure() {}
 
-    /// @return the failure where it is one of reading or writing, to be thrown; any other is thrown
-    ///   here
+    /// Returns a checked cause as an `IOException` for the caller to throw. Rethrows an unchecked
+    /// cause.
     public static IOException of(ExecutionException failed) {
         return switch (failed.getCause()) {
             case IOException problem -> problem;

@@ -1,4 +1,4 @@
-/// What every module shares: how a failure is told to the person who has to act on it.
+/// Error types and text formatting that all modules share.
 @NullMarked
 package dev.quorate;
 

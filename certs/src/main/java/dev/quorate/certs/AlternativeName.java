@@ -3,12 +3,12 @@ package dev.quorate.certs;
 import java.net.InetAddress;
 import java.util.regex.Pattern;
 
-/// A name under which a certificate's owner is reached: etcd compares it with the host of each URL.
+/// A subject alternative name (SAN) of a certificate. etcd matches it against the host of each URL.
 public sealed interface AlternativeName {
-    /// A DNS name. Wildcards are refused: each member gets a certificate of its own.
+    /// A DNS name. Wildcards are rejected because each member has its own certificate.
     record Dns(String name) implements AlternativeName {
-        // Underscores are no host name by RFC 1123, but container names have them and Go's verifier
-        // accepts them (crypto/x509 validHostname).
+        // RFC 1123 forbids underscores, but container names use them and Go's verifier accepts them
+        // (crypto/x509 validHostname).
         private static final Pattern HOST_NAME =
                 Pattern.compile(
                         "(?=.{1,253}$)(?!.*\\.[0-9]+$)[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?"
@@ -16,7 +16,7 @@ public sealed interface AlternativeName {
 
         public Dns {
             if (!HOST_NAME.matcher(name).matches()) {
-                throw new IllegalArgumentException("'%s' is not a host name".formatted(name));
+                throw new IllegalArgumentException("'%s' is not a valid host name".formatted(name));
             }
         }
 
@@ -28,7 +28,7 @@ public sealed interface AlternativeName {
 
     /// An IP address.
     record Ip(InetAddress address) implements AlternativeName {
-        // Stricter than the JDK, which takes `10.1` for `10.0.0.1`.
+        // Stricter than the JDK, which reads `10.1` as `10.0.0.1`.
         private static final Pattern DOTTED_QUAD = Pattern.compile("[0-9]+(\\.[0-9]+){3}");
 
         @Override
@@ -37,9 +37,9 @@ public sealed interface AlternativeName {
         }
     }
 
-    /// An IP address if the text is a literal one, else a DNS name; never resolves anything.
+    /// Parses an IP address literal or a DNS name, without resolving it.
     ///
-    /// @throws IllegalArgumentException if it is neither
+    /// @throws IllegalArgumentException if the text is neither
     static AlternativeName parse(String text) {
         if (text.indexOf(':') >= 0 || Ip.DOTTED_QUAD.matcher(text).matches()) {
             return new Ip(InetAddress.ofLiteral(text));

@@ -3,6 +3,7 @@ package dev.quorate.certs;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 
 import org.bouncycastle.asn1.x500.X500NameBuilder;
 import org.bouncycastle.asn1.x500.style.BCStyle;
@@ -17,9 +18,9 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 
-/// A certificate authority: its certificate and the key with which it signs leaf certificates.
+/// A certificate authority (CA): its certificate and the key that signs leaf certificates.
 public final class CertificateAuthority {
-    /// How far NotBefore lies in the past, so that a host whose clock is behind accepts it.
+    /// NotBefore is backdated by this much, so that hosts with a slow clock accept the certificate.
     static final Duration BACKDATED = Duration.ofHours(1);
 
     private static final int KEY_CERT_SIGN = 5;
@@ -35,11 +36,11 @@ public final class CertificateAuthority {
         this.key = key;
     }
 
-    /// Makes a new authority in memory: ECDSA on P-256, path length 0.
+    /// Creates a CA in memory, with ECDSA P-256 and path length 0.
     ///
-    /// @param organization 1 to 64 characters, usually the cluster's name
-    /// @param commonName 1 to 64 characters; two authorities of a cluster need different ones
-    /// @param validity from `now` on, at least a second
+    /// @param organization 1 to 64 characters, usually the cluster name
+    /// @param commonName 1 to 64 characters, unique among the cluster's CAs
+    /// @param validity counted from `now`; at least one second
     public static CertificateAuthority create(
             String organization, String commonName, Duration validity, Instant now) {
         checkLength(organization);
@@ -56,10 +57,10 @@ public final class CertificateAuthority {
                 CertificateWriter.authority(name, keys, period), keys.getPrivate());
     }
 
-    /// Reads an authority that [#save] wrote, or that lies as `cert.pem` and `key.pem` in the
-    /// directory itself.
+    /// Loads a CA that [#save] wrote, or from plain `cert.pem` and `key.pem` files in the
+    /// directory.
     ///
-    /// @throws OperatorException if a file is unusable or the certificate is not a CA's
+    /// @throws OperatorException if a file is unusable or the certificate is not a CA certificate
     public static CertificateAuthority load(Path directory) throws IOException {
         var saved = new KeyPairDirectory(directory);
         if (saved.exists()) {
@@ -81,34 +82,35 @@ public final class CertificateAuthority {
         if (certificate.getBasicConstraints() < 0 || (usage != null && !usage[KEY_CERT_SIGN])) {
             throw FileProblem.CERT_NOT_A_CA.at(
                     file,
-                    "is not a CA certificate: %s may not sign others"
+                    "is not a CA certificate: %s is not allowed to sign certificates"
                             .formatted(certificate.getSubjectX500Principal()),
-                    "give the directory of a CA: basic constraints CA:TRUE, key usage keyCertSign");
+                    "use a CA certificate with basic constraints CA:TRUE and key usage"
+                            + " keyCertSign");
         }
         if (certificate.getPublicKey() instanceof RSAKey rsa
                 && rsa.getModulus().bitLength() < RSA_BITS_MIN) {
             throw FileProblem.CERT_CA_WEAK.at(
                     file,
-                    "has an RSA key of %d bits, less than %d"
+                    "has an RSA key of %d bits; at least %d are required"
                             .formatted(rsa.getModulus().bitLength(), RSA_BITS_MIN),
-                    "use a CA with an ECDSA key on P-256");
+                    "use a CA with an ECDSA P-256 key");
         }
         return new CertificateAuthority(certificate, key);
     }
 
-    /// Writes certificate and key as a pair: after a crash there are both or none.
+    /// Writes the certificate and key atomically: after a crash, both exist or neither does.
     public void save(Path directory) throws IOException {
         new KeyPairDirectory(directory)
                 .write(new TlsCredentials(List.of(certificate), key, List.of(certificate)));
     }
 
-    /// Issues a certificate with a new key; it trusts this authority.
+    /// Issues a certificate with a new key. The returned credentials trust this CA.
     ///
-    /// A leaf never outlives its authority: near the end of the authority's life it is valid until
-    /// the authority ends, which keeps a cluster alive as long as can be. [RenewalPolicy] then says
-    /// that the authority has to be replaced.
+    /// A leaf never outlives its CA. Near the CA's expiry, leaves expire together with it, which
+    /// keeps the cluster running as long as possible. [RenewalPolicy] then reports that the CA must
+    /// be replaced.
     ///
-    /// @throws OperatorException if the authority is not valid at `now`
+    /// @throws OperatorException if the CA is not valid at `now`
     public TlsCredentials issue(CertificateRequest request, Instant now) {
         checkValid(now);
         var start = now.truncatedTo(ChronoUnit.SECONDS);
@@ -132,7 +134,7 @@ public final class CertificateAuthority {
         }
     }
 
-    /// @throws OperatorException if the authority is not valid at `now`
+    /// @throws OperatorException if the CA is not valid at `now`
     void checkValid(Instant now) {
         var start = certificate.getNotBefore().toInstant();
         var end = certificate.getNotAfter().toInstant();
@@ -140,10 +142,14 @@ public final class CertificateAuthority {
             throw new OperatorException(
                     Failure.REFUSED,
                     ErrorCode.CERT_CA_EXPIRED,
-                    "the CA %s is valid from %s to %s, and now it is %s"
-                            .formatted(certificate.getSubjectX500Principal(), start, end, now),
-                    "no certificate was issued",
-                    "check this machine's clock; if it is right, the CA has to be replaced");
+                    "the CA %s has expired or is not yet valid: it is valid from %s to %s, and the current time is %s"
+                            .formatted(
+                                    certificate.getSubjectX500Principal(),
+                                    Text.time(start),
+                                    Text.time(end),
+                                    Text.time(now)),
+                    "No certificate was issued.",
+                    "check this machine's clock; if it is correct, replace the CA");
         }
     }
 

@@ -1,15 +1,16 @@
 package dev.quorate.certs;
 
+import dev.quorate.Text;
+
 import java.time.Duration;
 import java.util.List;
 
-/// What a leaf certificate shall say.
+/// The contents of a leaf certificate to issue.
 ///
-/// @param commonName 1 to 64 characters (RFC 5280, ub-common-name); etcd takes a client's as its
-///   user name once authentication is enabled
-/// @param names where the owner listens; empty for a pure client, which can then not pose as a
-///   server
-/// @param validFor from the time of issue, positive; whole seconds
+/// @param commonName 1 to 64 characters (RFC 5280, ub-common-name); with authentication enabled,
+///   etcd uses a client's common name as its user name
+/// @param names the server's addresses; empty for a client, so that it cannot impersonate a server
+/// @param validFor counted from the time of issue, in whole seconds; positive
 public record CertificateRequest(
         String commonName, List<AlternativeName> names, Duration validFor) {
     private static final int COMMON_NAME_MAX = 64;
@@ -21,7 +22,8 @@ public record CertificateRequest(
                             .formatted(commonName, COMMON_NAME_MAX));
         }
         if (validFor.toSeconds() < 1) {
-            throw new IllegalArgumentException("validity %s is too short".formatted(validFor));
+            throw new IllegalArgumentException(
+                    "validity %s is shorter than 1s".formatted(Text.duration(validFor)));
         }
         names = List.copyOf(names);
     }

@@ -17,14 +17,14 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// What is known of one pair on disk.
+/// The status of one certificate and key pair on disk.
 public sealed interface CertificateStatus {
     Kind kind();
 
-    /// The member or client that the pair belongs to; of a CA, `peer-ca` or `client-ca`.
+    /// Returns the member or client name, or `peer-ca` or `client-ca` for a CA.
     String owner();
 
-    /// What a pair is for.
+    /// The purpose of a pair.
     enum Kind {
         CA,
         PEER,
@@ -32,13 +32,13 @@ public sealed interface CertificateStatus {
         CLIENT
     }
 
-    /// A pair that can be used.
+    /// A pair that was read successfully.
     ///
-    /// @param serial as [SerialNumbers#of] shows it
-    /// @param names alternative names as text, in the certificate's order
-    /// @param remaining from the given time to `notAfter`; negative once expired
-    /// @param verdict whether it is to be renewed; of a CA, [RenewalPolicy.Verdict#LIMITED_BY_CA]
-    ///   means that it is to be replaced
+    /// @param serial formatted by [SerialNumbers#of]
+    /// @param names the subject alternative names, in certificate order
+    /// @param remaining the time until `notAfter`; negative once expired
+    /// @param verdict the renewal status; for a CA, [RenewalPolicy.Verdict#LIMITED_BY_CA] means
+    ///   that it must be replaced
     record Usable(
             Kind kind,
             String owner,
@@ -50,11 +50,11 @@ public sealed interface CertificateStatus {
             RenewalPolicy.Verdict verdict)
             implements CertificateStatus {}
 
-    /// A pair that cannot be used: both texts name the file.
+    /// A pair that cannot be used. `problem` names the file.
     record Unusable(Kind kind, String owner, String problem, String remedy)
             implements CertificateStatus {}
 
-    /// All pairs of a cluster: the authorities, then members and clients by name.
+    /// Returns all pairs of a cluster: the CAs, then members and clients by name.
     static List<CertificateStatus> of(ClusterPki pki, Instant now) throws IOException {
         var peerCa = pki.peerAuthority().certificate();
         var clientCa = pki.clientAuthority().certificate();
@@ -72,8 +72,8 @@ public sealed interface CertificateStatus {
         return List.copyOf(all);
     }
 
-    /// When the first certificate of a cluster runs out; empty when none can be read. Looks at
-    /// certificates only, not at their keys.
+    /// Returns the earliest expiry of the cluster's certificates, or empty if none can be read.
+    /// Does not read keys.
     static Optional<Instant> earliestExpiry(ClusterPki pki) throws IOException {
         var pairs = new ArrayList<KeyPairDirectory>();
         pairs.add(pki.peerAuthorityFiles());
@@ -94,7 +94,7 @@ public sealed interface CertificateStatus {
                                 .getNotAfter()
                                 .toInstant());
             } catch (OperatorException _) {
-                // Of such a pair no end is known; `certs status` says what is wrong with it.
+                // The expiry is unknown. `certs status` reports the problem.
             }
         }
         return ends.stream().min(Comparator.naturalOrder());
@@ -120,7 +120,7 @@ public sealed interface CertificateStatus {
         }
     }
 
-    /// The alternative names of a certificate as text.
+    /// Returns the subject alternative names of a certificate.
     static List<String> alternativeNames(X509Certificate certificate) {
         try {
             Collection<List<?>> names = certificate.getSubjectAlternativeNames();

@@ -26,13 +26,13 @@ import java.time.Instant;
 import java.util.Date;
 import java.util.List;
 
-/// Writes X.509 certificates in the one shape that every supported etcd accepts.
+/// Builds X.509 certificates with a profile that every supported etcd version accepts.
 final class CertificateWriter {
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private CertificateWriter() {}
 
-    /// From the first to the last second in which a certificate is valid.
+    /// The validity period, including both ends.
     record Period(Instant notBefore, Instant notAfter) {}
 
     static X509Certificate authority(X500Name name, KeyPair keys, Period period) {
@@ -50,7 +50,7 @@ final class CertificateWriter {
                     identifiers.createSubjectKeyIdentifier(keys.getPublic()));
             return sign(builder, keys.getPrivate());
         } catch (GeneralSecurityException | CertIOException e) {
-            throw new IllegalStateException("cannot write a CA certificate", e);
+            throw new IllegalStateException("cannot create a CA certificate", e);
         }
     }
 
@@ -62,14 +62,14 @@ final class CertificateWriter {
             X509Certificate authority,
             PrivateKey authorityKey) {
         try {
-            // Byte for byte as the CA has it: Go compares issuer and subject in their encoding.
+            // Copy the CA's subject byte for byte: Go compares the encoded issuer and subject.
             var issuer = X500Name.getInstance(authority.getSubjectX500Principal().getEncoded());
             var builder = builder(issuer, name, key, period);
             var identifiers = new JcaX509ExtensionUtils();
             builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
             builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
-            // Both: a peer is server and client, and etcd's gateway dials its own client port with
-            // the server certificate (embed/serve.go).
+            // Both usages are needed: a peer is a server and a client, and etcd's gateway connects
+            // to its own client port with the server certificate (embed/serve.go).
             builder.addExtension(
                     Extension.extendedKeyUsage,
                     false,
@@ -90,7 +90,7 @@ final class CertificateWriter {
             }
             return sign(builder, authorityKey);
         } catch (GeneralSecurityException | CertIOException e) {
-            throw new IllegalStateException("cannot write a certificate for " + name, e);
+            throw new IllegalStateException("cannot create a certificate for " + name, e);
         }
     }
 

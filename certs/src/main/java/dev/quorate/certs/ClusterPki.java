@@ -14,19 +14,19 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
-/// The keys and certificates of one cluster, in a directory of its own:
+/// The keys and certificates of one cluster, stored in one directory:
 ///
 /// ```
-/// peer-ca/      client-ca/        the two authorities
-/// members/NAME/{peer,server}/     the pairs of a member
-/// clients/NAME/                   the pairs of clients; the one named `quorate` is our own
-/// signer/key.pem                  signs what goes into a store
+/// peer-ca/      client-ca/        the two CAs
+/// members/NAME/{peer,server}/     member certificates and keys
+/// clients/NAME/                   client certificates and keys; Quorate uses `quorate`
+/// signer/key.pem                  signs objects in the backup store
 /// ```
 ///
-/// Each directory but the last is a [KeyPairDirectory]. Callers see to it that one process writes
-/// at a time; reading is possible at any time.
+/// Every directory except `signer` is a [KeyPairDirectory]. Callers must ensure that only one
+/// process writes at a time. Reading is always safe.
 public final class ClusterPki {
-    /// The name of the client certificate with which Quorate itself calls the cluster.
+    /// The name of the client certificate that Quorate uses to connect to the cluster.
     public static final String OWN_CLIENT = "quorate";
 
     private static final String PEER_CA = "peer-ca";
@@ -39,14 +39,14 @@ public final class ClusterPki {
         this.directory = directory;
     }
 
-    /// How long the certificates of a new cluster live.
+    /// The certificate lifetimes for a new cluster.
     public record Validity(Duration authority, Duration leaf) {}
 
-    /// Makes the authorities, the signing key and our own client certificate, as far as they are
-    /// missing. What is there stays as it is, so an interrupted call is completed by the next one.
+    /// Creates the CAs, the signing key and Quorate's client certificate if they are missing.
+    /// Existing files are kept, so calling this again completes an interrupted call.
     ///
-    /// @param cluster the cluster's name, at most 64 characters; part of the authorities' names
-    /// @throws OperatorException if something is there and unusable; it is left as it is
+    /// @param cluster the cluster name, at most 64 characters; used in the CA subjects
+    /// @throws OperatorException if an existing file is unusable; the file is left unchanged
     public static ClusterPki create(Path directory, String cluster, Validity validity, Instant now)
             throws IOException {
         authority(
@@ -58,13 +58,11 @@ public final class ClusterPki {
         return complete(directory, validity.leaf(), now);
     }
 
-    /// As [#create], with authorities from another place: `peer-ca/` and `client-ca/` in a
-    /// directory, each as in another cluster's directory, or simply with `cert.pem` and `key.pem`.
-    /// They are copied; the signing key is always a new one.
+    /// Works like [#create], but copies the CAs from `peer-ca/` and `client-ca/` in `authorities`.
+    /// Each is a [KeyPairDirectory] or contains plain `cert.pem` and `key.pem` files. The signing
+    /// key is never copied.
     ///
-    /// @param cluster the cluster's name
-    /// @throws OperatorException if the given authorities cannot be used, or others are there
-    ///   already
+    /// @throws OperatorException if the given CAs are unusable, or different CAs already exist
     public static ClusterPki createFrom(
             Path authorities, Path directory, String cluster, Duration leafValidity, Instant now)
             throws IOException {
@@ -80,9 +78,9 @@ public final class ClusterPki {
         return complete(directory, leafValidity, now);
     }
 
-    /// Sees to it that [#createFrom] could use authorities.
+    /// Checks that [#createFrom] can use the CAs.
     ///
-    /// @throws OperatorException if it could not
+    /// @throws OperatorException if they are unusable
     public static void requireUsable(Path authorities, Instant now) throws IOException {
         var _ = usable(authorities, now);
     }
@@ -99,23 +97,23 @@ public final class ClusterPki {
         return given;
     }
 
-    /// Opens what [#create] made. Each part is read when it is asked for: to look at a cluster
-    /// takes none of the keys that issue or sign.
+    /// Opens a directory that [#create] wrote. Files are read on demand, so inspecting a cluster
+    /// does not need the CA keys or the signing key.
     ///
-    /// @throws OperatorException if there is no such directory
+    /// @throws OperatorException if the directory does not exist
     public static ClusterPki open(Path directory) {
         if (!Files.isDirectory(directory)) {
             throw FileProblem.CERT_FILE_MISSING.at(
-                    directory, "is missing", "put the directory back from a copy");
+                    directory, "is missing", "restore the directory from a copy");
         }
         return new ClusterPki(directory);
     }
 
-    /// Issues both pairs of a member, or renews them under the same paths. The one pair is replaced
-    /// before the other; a crash between the two leaves both usable.
+    /// Issues or renews both pairs of a member; the paths never change. The pairs are replaced one
+    /// after the other, and a crash in between leaves both usable.
     ///
-    /// @param names every host name and address under which peers and clients reach the member
-    /// @throws OperatorException if the name cannot be a file name, or a CA has expired
+    /// @param names all host names and addresses that peers and clients use to reach the member
+    /// @throws OperatorException if the name is not a valid file name, or a CA has expired
     public MemberFiles issueMember(
             String member, List<AlternativeName> names, Duration validity, Instant now)
             throws IOException {
@@ -128,10 +126,10 @@ public final class ClusterPki {
         return files;
     }
 
-    /// Issues a client certificate, or renews it under the same path. It has no alternative names,
-    /// so its owner cannot pose as a member.
+    /// Issues or renews a client certificate; the path never changes. The certificate has no
+    /// alternative names, so the client cannot impersonate a member.
     ///
-    /// @throws OperatorException if the name cannot be a file name, or the CA has expired
+    /// @throws OperatorException if the name is not a valid file name, or the CA has expired
     public KeyPairDirectory issueClient(String client, Duration validity, Instant now)
             throws IOException {
         var files = client(client);
@@ -140,7 +138,7 @@ public final class ClusterPki {
         return files;
     }
 
-    /// Deletes the pairs of a member that was removed for good.
+    /// Deletes the pairs of a permanently removed member.
     public void forgetMember(String member) throws IOException {
         var gone = members().resolve(checkedName("member", member));
         if (Files.isDirectory(gone)) {
@@ -148,39 +146,39 @@ public final class ClusterPki {
         }
     }
 
-    /// Where the pairs of a member are, whether they have been issued or not.
+    /// Returns the location of a member's pairs, which may not exist yet.
     public MemberFiles member(String name) {
-        var home = members().resolve(checkedName("member", name));
+        var memberDir = members().resolve(checkedName("member", name));
         return new MemberFiles(
-                new KeyPairDirectory(home.resolve("peer")),
-                new KeyPairDirectory(home.resolve("server")));
+                new KeyPairDirectory(memberDir.resolve("peer")),
+                new KeyPairDirectory(memberDir.resolve("server")));
     }
 
-    /// Where the pair of a client is, whether it has been issued or not.
+    /// Returns the location of a client's pair, which may not exist yet.
     public KeyPairDirectory client(String name) {
         return new KeyPairDirectory(clients().resolve(checkedName("client", name)));
     }
 
-    /// @throws OperatorException if it is missing or unusable
+    /// @throws OperatorException if the CA is missing or unusable
     public CertificateAuthority peerAuthority() throws IOException {
         return CertificateAuthority.load(directory.resolve(PEER_CA));
     }
 
-    /// @throws OperatorException if it is missing or unusable
+    /// @throws OperatorException if the CA is missing or unusable
     public CertificateAuthority clientAuthority() throws IOException {
         return CertificateAuthority.load(directory.resolve(CLIENT_CA));
     }
 
-    /// What members trust of each other. Takes no key.
+    /// Returns the CA certificate for peer connections, without reading its key.
     ///
-    /// @throws OperatorException if it is missing or unusable
+    /// @throws OperatorException if the certificate is missing or unusable
     public X509Certificate peerAuthorityCertificate() throws IOException {
         return certificate(PEER_CA);
     }
 
-    /// What clients trust, and members of clients. Takes no key.
+    /// Returns the CA certificate for client connections, without reading its key.
     ///
-    /// @throws OperatorException if it is missing or unusable
+    /// @throws OperatorException if the certificate is missing or unusable
     public X509Certificate clientAuthorityCertificate() throws IOException {
         return certificate(CLIENT_CA);
     }
@@ -190,7 +188,7 @@ public final class ClusterPki {
         return PemFile.certificates(pair.certificateFile()).getFirst();
     }
 
-    /// @throws OperatorException if it is missing or unusable
+    /// @throws OperatorException if the key is missing or unusable
     public SigningKey signer() throws IOException {
         return SigningKey.load(signerFile(directory));
     }
@@ -239,14 +237,15 @@ public final class ClusterPki {
             throw new OperatorException(
                     Failure.REFUSED,
                     ErrorCode.CERT_CA_EXISTS,
-                    "%s holds another CA already (serial %s, given serial %s)"
+                    "%s already contains a different CA (serial %s; the given CA has serial %s)"
                             .formatted(
                                     directory,
                                     SerialNumbers.of(present),
                                     SerialNumbers.of(given.certificate())),
-                    "the CA that is there was kept",
-                    "leave out --ca, choose another cluster name, or give up what was begun under"
-                            + " this one: quorate cluster destroy "
+                    "The existing CA was kept.",
+                    "omit --ca, choose another cluster name, or discard the partly created"
+                            + " cluster:\n"
+                            + "quorate cluster destroy "
                             + cluster);
         }
     }
@@ -275,9 +274,10 @@ public final class ClusterPki {
             throw new OperatorException(
                     Failure.BAD_INPUT,
                     ErrorCode.CERT_NAME_INVALID,
-                    "'%s' cannot be the name of a %s's certificate".formatted(name, what),
-                    "no certificate was issued",
-                    "use 1 to 63 letters, digits, '.', '_' or '-', the first a letter or digit");
+                    "'%s' is not a valid name for a %s certificate".formatted(name, what),
+                    "No certificate was issued.",
+                    "use 1 to 63 letters, digits, '.', '_' or '-', starting with a letter or"
+                            + " digit");
         }
         return name;
     }

@@ -16,12 +16,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Works out the file operations of a write that a crash leaves undone or done, never half done.
+/// Plans the file operations of a crash-atomic write.
 ///
-/// A pair lives in a directory of its own, called generation, and the link `current` points to the
-/// valid one. A new generation is made durable first, then the link is replaced by a rename. The
-/// generation before stays until the next write: somebody may have resolved the link just before it
-/// changed. Whatever an interrupted write left is deleted by the next one.
+/// Each version of a pair is stored in its own directory, called a generation, and the symbolic
+/// link `current` points to the valid one. A write syncs the new generation first and then replaces
+/// the link by a rename. The previous generation is kept until the next write, because a reader may
+/// have just resolved the link. The next write also deletes leftovers of an interrupted write.
 final class DurableWrite {
     static final String CURRENT = "current";
     static final String CERTIFICATE = "cert.pem";
@@ -33,7 +33,7 @@ final class DurableWrite {
 
     private DurableWrite() {}
 
-    /// The operations that make `identity` the current pair in `directory`.
+    /// Returns the operations that make `identity` the current pair in `directory`.
     static List<FileOperation> pair(Path directory, TlsCredentials identity) throws IOException {
         var operations = new ArrayList<>(directories(directory));
         var entries = entries(directory);
@@ -64,8 +64,8 @@ final class DurableWrite {
         var next = directory.resolve(NEXT);
         operations.add(new MakeLink(next, generation.getFileName()));
         if (Files.isDirectory(current, LinkOption.NOFOLLOW_LINKS)) {
-            // Whoever copied the pair followed the link, and no link replaces a directory. A crash
-            // right behind this leaves no pair, and the next renewal makes one.
+            // The pair was copied with links dereferenced, and a link cannot replace a directory. A
+            // crash right after this rename leaves no current pair; the next renewal creates one.
             operations.add(new Rename(current, generation(directory, newest)));
         }
         operations.add(new Rename(next, current));
@@ -77,7 +77,7 @@ final class DurableWrite {
         return directory.resolve("%06d".formatted(number));
     }
 
-    /// The operations that put a private key into a file of its own.
+    /// Returns the operations that write a private key file.
     static List<FileOperation> key(Path file, String pem) throws IOException {
         var directory = file.toAbsolutePath().getParent();
         if (directory == null) {
@@ -92,7 +92,7 @@ final class DurableWrite {
         return List.copyOf(operations);
     }
 
-    /// The operations that delete a directory with all that is in it; links are not followed.
+    /// Returns the operations that delete a directory recursively, without following links.
     static List<FileOperation> delete(Path directory) throws IOException {
         try (Stream<Path> all = Files.walk(directory)) {
             return all.sorted(Comparator.reverseOrder()).<FileOperation>map(Delete::new).toList();
@@ -129,8 +129,7 @@ final class DurableWrite {
         }
     }
 
-    /// Only what has a name that a write gives: a file that a person put there is not ours to
-    /// delete.
+    /// Deletes only names that a write creates, so that files added by a user are kept.
     private static List<FileOperation> leftovers(Path directory, List<Path> entries)
             throws IOException {
         var current = directory.resolve(CURRENT);

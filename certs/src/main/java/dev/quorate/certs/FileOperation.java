@@ -15,19 +15,19 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
-/// One effect on a file system.
+/// A single file system operation.
 ///
-/// Writes are lists of these, made before the first is carried out, so that a test can stop after
-/// each one, and leave out those that a power cut could undo.
+/// A write is planned as a list of operations before any is applied. A test can then stop after
+/// each one and drop those that a power failure could undo.
 sealed interface FileOperation {
-    /// What a private key and what a public file may be opened by.
+    /// The file modes for private keys and for public files.
     String OWNER_ONLY = "rw-------";
 
     String ALL_MAY_READ = "rw-r--r--";
 
     void apply() throws IOException;
 
-    /// Makes a directory that only its owner can enter.
+    /// Creates a directory that only its owner can access.
     record MakeDirectory(Path directory) implements FileOperation {
         @Override
         public void apply() throws IOException {
@@ -36,7 +36,7 @@ sealed interface FileOperation {
         }
     }
 
-    /// Makes a file, never with a wider mode than its final one. Durable only after [Sync].
+    /// Creates a file with its final mode. The content is durable only after [Sync].
     record WriteFile(Path file, String content, String mode) implements FileOperation {
         @Override
         public void apply() throws IOException {
@@ -56,7 +56,7 @@ sealed interface FileOperation {
         }
     }
 
-    /// Makes a file's content, or a directory's entries, survive a power cut.
+    /// Flushes a file's content or a directory's entries to disk.
     record Sync(Path path) implements FileOperation {
         @Override
         public void apply() throws IOException {
@@ -73,7 +73,7 @@ sealed interface FileOperation {
         }
     }
 
-    /// Replaces what is there in one step.
+    /// Atomically replaces the target.
     record Rename(Path from, Path to) implements FileOperation {
         @Override
         public void apply() throws IOException {

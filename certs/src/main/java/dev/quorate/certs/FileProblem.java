@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.nio.file.Path;
 
-/// The ways in which a certificate or key file can be unusable, each with its stable code.
+/// The reasons why a certificate or key file is unusable, each named after its [ErrorCode].
 enum FileProblem {
     CERT_FILE_MISSING(Failure.NOT_FOUND),
     CERT_FILE_UNREADABLE(Failure.HOST_ACCESS),
@@ -43,7 +43,7 @@ enum FileProblem {
                 failure,
                 ErrorCode.valueOf(name()),
                 file + " " + problem,
-                "no file was changed",
+                "No file was changed.",
                 remedy,
                 cause);
     }

@@ -13,8 +13,8 @@ import java.util.Objects;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 
-/// Presents the same certificate to everybody. The JDK's own managers want a key store, which
-/// encrypts the key with ten thousand rounds first.
+/// Always presents the same certificate. The JDK's key managers need a key store, which spends
+/// 10,000 iterations on encrypting the key first.
 final class FixedKeyManager extends X509ExtendedKeyManager {
     private static final String ALIAS = "one";
 
@@ -75,7 +75,7 @@ final class FixedKeyManager extends X509ExtendedKeyManager {
         return key;
     }
 
-    // TLS 1.2 names key types of a server as EC_EC and the like.
+    // TLS 1.2 uses server key types such as EC_EC.
     private @Nullable String alias(String keyType) {
         var algorithm = chain.getFirst().getPublicKey().getAlgorithm();
         return keyType.equals(algorithm) || keyType.startsWith(algorithm + "_") ? ALIAS : null;

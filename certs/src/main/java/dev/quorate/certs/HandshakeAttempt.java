@@ -11,7 +11,7 @@ import java.util.List;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLSocket;
 
-/// One handshake in one version of TLS.
+/// A single handshake with one TLS version.
 final class HandshakeAttempt {
     private static final String ALERT = "Received fatal alert: ";
     private static final int LATE_ALERT_WAIT_MILLIS = 250;
@@ -62,10 +62,10 @@ final class HandshakeAttempt {
         socket.setSoTimeout(LATE_ALERT_WAIT_MILLIS);
         try {
             if (socket.getInputStream().read() < 0) {
-                throw new IOException("closed after the handshake");
+                throw new IOException("connection closed after the handshake");
             }
         } catch (SocketTimeoutException e) {
-            // A server that waits for us to speak has accepted us.
+            // No alert arrived, so the server accepted the client certificate.
             return;
         }
     }
@@ -75,17 +75,17 @@ final class HandshakeAttempt {
                 .<HandshakeResult>map(judged ->
                         switch (judged) {
                             case RecordingTrustManager.Accepted(var served) ->
-                                    new HandshakeResult.Rejected(served, ending(problem));
+                                    new HandshakeResult.Rejected(served, closeReason(problem));
                             case RecordingTrustManager.Declined(var served, var why) ->
                                     new HandshakeResult.Untrusted(served, why);
                         })
                 .orElseGet(() ->
                         Tls.isNoTls(problem)
                                 ? new HandshakeResult.NoTls(reason(problem))
-                                : new HandshakeResult.Broken(ending(problem)));
+                                : new HandshakeResult.Broken(closeReason(problem)));
     }
 
-    /// What a person can make of a failed connection; the JDK wraps it more than once.
+    /// Returns the message of the root cause, which the JDK wraps several times.
     static String reason(Throwable problem) {
         var cause = problem;
         while (cause.getCause() != null) {
@@ -97,8 +97,8 @@ final class HandshakeAttempt {
         return alert < 0 ? message : "alert " + message.substring(alert + ALERT.length());
     }
 
-    /// How the other end broke off: by an alert that says why, or without a word.
-    private static String ending(IOException problem) {
+    /// Describes how the server ended the connection: with or without a TLS alert.
+    private static String closeReason(IOException problem) {
         var reason = reason(problem);
         return reason.startsWith("alert ")
                 ? reason

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeoutException;
 
 import javax.net.ssl.KeyManager;
 
-/// Finds out which certificate a listener really serves, by a handshake with it.
+/// Performs a TLS handshake to find out which certificate a listener serves.
 public final class HandshakeProbe {
     private final List<KeyManager> keys;
     private final List<X509Certificate> trusted;
@@ -22,26 +22,26 @@ public final class HandshakeProbe {
         this.trusted = trusted;
     }
 
-    /// A probe that presents no certificate. A listener that demands one shows its own all the
-    /// same, and then rejects the probe.
+    /// Returns a probe without a client certificate. A listener that requires one still sends its
+    /// own certificate before it rejects the probe.
     public static HandshakeProbe anonymous(List<X509Certificate> trusted) {
         return new HandshakeProbe(List.of(), List.copyOf(trusted));
     }
 
-    /// A probe that presents an identity's certificate and trusts its CAs.
+    /// Returns a probe that presents the given certificate and trusts its CAs.
     public static HandshakeProbe as(TlsCredentials identity) {
         return new HandshakeProbe(Tls.keyManagers(identity), identity.trusted());
     }
 
-    /// Connects, shakes hands and disconnects.
+    /// Connects, performs the handshake and disconnects.
     ///
-    /// @param host name or address, which the served certificate must be valid for
-    /// @param deadline for everything, resolving the name included; positive
+    /// @param host the name or address that the served certificate must be valid for
+    /// @param deadline the total timeout, including name resolution; positive
     public HandshakeResult probe(String host, int port, Duration deadline)
             throws InterruptedException {
         long end = System.nanoTime() + deadline.toNanos();
-        // In TLS 1.2 a server judges our certificate before the handshake is over, in 1.3 only
-        // afterwards; so 1.3 is for servers that take nothing else.
+        // In TLS 1.2 the server checks the client certificate during the handshake, but in 1.3 only
+        // afterwards. Use 1.3 only if the server rejects 1.2.
         var result = probe(host, port, Tls.Version.V1_2, end);
         if (result instanceof HandshakeResult.Broken(var reason) && Tls.isVersionAlert(reason)) {
             result = probe(host, port, Tls.Version.V1_3, end);
@@ -57,16 +57,15 @@ public final class HandshakeProbe {
         var attempt =
                 new FutureTask<>(
                         () -> new HandshakeAttempt(keys, trusted, version).run(socket, host, port));
-        // On a thread of its own, because the JDK has a deadline neither for resolving a name nor
-        // for
-        // a handshake whose bytes drip in; closing the socket ends the latter.
+        // Use a separate thread, because the JDK has no timeout for name resolution or for a
+        // handshake that trickles in. Closing the socket aborts the handshake.
         Thread.ofVirtual().name("handshake-" + host + ":" + port).start(attempt);
         try {
             return attempt.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             return new HandshakeResult.TimedOut(Duration.ZERO);
         } catch (ExecutionException e) {
-            throw new IllegalStateException("the probe of %s:%d failed".formatted(host, port), e);
+            throw new IllegalStateException("TLS probe of %s:%d failed".formatted(host, port), e);
         } finally {
             close(socket);
         }
@@ -76,7 +75,7 @@ public final class HandshakeProbe {
         try {
             socket.close();
         } catch (IOException e) {
-            // Nothing was written that could be lost.
+            // Safe to ignore: no data was written.
             return;
         }
     }

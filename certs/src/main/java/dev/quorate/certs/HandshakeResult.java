@@ -4,10 +4,10 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Optional;
 
-/// How a TLS handshake with a listener ended.
+/// The outcome of a TLS handshake.
 public sealed interface HandshakeResult {
 
-    /// The certificate that the listener really served, if it came to that.
+    /// Returns the certificate that the listener served, if the handshake got that far.
     default Optional<X509Certificate> served() {
         return switch (this) {
             case Completed(var certificate) -> Optional.of(certificate);
@@ -17,29 +17,30 @@ public sealed interface HandshakeResult {
         };
     }
 
-    /// Both ends accept each other.
+    /// Both sides accepted each other.
     record Completed(X509Certificate certificate) implements HandshakeResult {}
 
-    /// We trust its certificate, but it refused ours, or wants one and was given none.
+    /// The server's certificate is trusted, but the server rejected the client certificate or its
+    /// absence.
     record Rejected(X509Certificate certificate, String reason) implements HandshakeResult {}
 
-    /// We do not trust its certificate: another CA, another name, or expired.
+    /// The server's certificate is not trusted: wrong CA, wrong name, or expired.
     record Untrusted(X509Certificate certificate, String reason) implements HandshakeResult {}
 
-    /// Something answers that does not speak TLS.
+    /// The listener does not use TLS.
     record NoTls(String reason) implements HandshakeResult {}
 
-    /// Nothing listens there.
+    /// The connection was refused.
     record Refused(String reason) implements HandshakeResult {}
 
-    /// The host has no address or no route.
+    /// The host could not be resolved or has no route.
     record Unreachable(String reason) implements HandshakeResult {}
 
-    /// The connection was opened, but ended before a certificate was shown. etcd does so with the
-    /// alert `internal_error` when it reads its files just while they are replaced (another attempt
-    /// then succeeds), and without an alert when its client port speaks no TLS.
+    /// The connection closed before the server sent a certificate. etcd does this with the alert
+    /// `internal_error` if it reads its files while they are being replaced (a retry succeeds), and
+    /// without an alert if its client port does not use TLS.
     record Broken(String reason) implements HandshakeResult {}
 
-    /// No end within the deadline.
+    /// The handshake did not finish in time.
     record TimedOut(Duration deadline) implements HandshakeResult {}
 }

@@ -11,16 +11,15 @@ import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.List;
 
-/// A directory that holds a certificate, its key and the CAs that it trusts, and replaces the three
-/// together.
+/// A directory with a certificate, its key and its trusted CAs, which are replaced together
+/// atomically.
 ///
-/// The paths of the files stay the same when the pair is renewed, so they can be given to etcd,
-/// which reads certificate and key anew for each handshake (client/pkg/transport/listener.go), and
-/// the CAs once at start.
+/// The file paths do not change on renewal, so they can be passed to etcd. etcd rereads the
+/// certificate and key for each handshake (client/pkg/transport/listener.go), and reads the CAs
+/// once at startup.
 public record KeyPairDirectory(Path directory) {
-    /// Each attempt but the last was overtaken by two whole writes. A reader that gets little
-    /// processor time beside a writer that never pauses was seen to be overtaken five times in a
-    /// row.
+    /// A read is retried only if two complete writes overtook it. Five consecutive retries were
+    /// observed with a CPU-starved reader and a continuous writer.
     private static final int READ_ATTEMPTS_MAX = 100;
 
     public Path certificateFile() {
@@ -31,28 +30,27 @@ public record KeyPairDirectory(Path directory) {
         return directory.resolve(DurableWrite.CURRENT).resolve(DurableWrite.KEY);
     }
 
-    /// The CA certificates that the owner of the pair trusts.
+    /// Returns the file with the trusted CA certificates.
     public Path trustedFile() {
         return directory.resolve(DurableWrite.CURRENT).resolve(DurableWrite.TRUSTED);
     }
 
-    /// Whether there is a pair, sound or not.
+    /// Returns true if a pair exists, even an invalid one.
     public boolean exists() {
         return Files.exists(directory.resolve(DurableWrite.CURRENT), LinkOption.NOFOLLOW_LINKS);
     }
 
-    /// Reads the pair and checks that it is one; never a mix of two, even while it is being
-    /// replaced.
+    /// Reads the pair and checks that the key matches the certificate. Never mixes two generations,
+    /// even during a renewal.
     ///
-    /// @throws OperatorException with a code and text of its own for each thing that can be wrong
-    ///   with the files
+    /// @throws OperatorException with a specific code for each kind of file problem
     public TlsCredentials read() throws IOException {
         for (int attempt = 1; ; attempt++) {
             var generation = generation();
             try {
                 return read(generation);
             } catch (OperatorException | NoSuchFileException e) {
-                // Two writes ago it was the current one, and is being deleted now.
+                // Retry if concurrent writes have replaced and deleted this generation.
                 if (attempt == READ_ATTEMPTS_MAX || generation.equals(generation())) {
                     throw e;
                 }
@@ -68,13 +66,16 @@ public record KeyPairDirectory(Path directory) {
         var current = directory.resolve(DurableWrite.CURRENT);
         if (!exists()) {
             throw FileProblem.CERT_FILE_MISSING.at(
-                    current, "is missing", "issue the pair, or put it back from a copy");
+                    current,
+                    "is missing",
+                    "issue the certificate, or restore the directory from a copy");
         }
         if (!Files.isDirectory(current)) {
             throw FileProblem.CERT_FILE_MISSING.at(
                     current,
-                    "does not lead to a directory",
-                    "point it to a generation beside it, or put the directory back from a copy");
+                    "does not point to a directory",
+                    "link it to one of the numbered directories next to it, or restore the"
+                            + " directory from a copy");
         }
         return current.toRealPath();
     }
@@ -95,15 +96,16 @@ public record KeyPairDirectory(Path directory) {
         if (chain.stream().anyMatch(link -> PrivateKeys.match(key, link.getPublicKey()))) {
             throw FileProblem.CERT_CHAIN_ORDER.at(
                     directory.resolve(DurableWrite.CERTIFICATE),
-                    "has its certificates in the wrong order: the key belongs to a later one",
-                    "put the certificate of the key first, then the one that signed it");
+                    "lists its certificates in the wrong order: the key does not match the first"
+                            + " one",
+                    "put the leaf certificate first, followed by its issuer");
         }
         throw FileProblem.KEY_MISMATCH.at(
                 directory.resolve(DurableWrite.KEY),
-                "is not the key of the certificate beside it (%s, serial %s)"
+                "does not match its certificate (%s, serial %s)"
                         .formatted(
                                 chain.getFirst().getSubjectX500Principal(),
                                 SerialNumbers.of(chain.getFirst())),
-                "put the key that was made with it in its place, or issue a new pair");
+                "restore the matching key, or issue a new certificate");
     }
 }

@@ -2,13 +2,13 @@ package dev.quorate.certs;
 
 import java.util.List;
 
-/// The two pairs of a member: one for the other members, one for clients.
+/// A member's two certificate and key pairs: one for peers and one for clients.
 ///
-/// @param peer issued and trusted by the peer CA
-/// @param server issued and trusted by the client CA, so that clients need a single CA file
+/// @param peer issued by the peer CA, and trusts it
+/// @param server issued by the client CA, and trusts it, so that clients need only one CA file
 public record MemberFiles(KeyPairDirectory peer, KeyPairDirectory server) {
 
-    /// The TLS flags of etcd, the same for every version from 3.4 on and after every renewal.
+    /// Returns etcd's TLS flags, which are the same for all versions since 3.4 and across renewals.
     public List<String> etcdFlags() {
         return List.of(
                 "--cert-file=" + server.certificateFile(),

@@ -9,7 +9,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// The text form of keys and certificates (RFC 7468).
+/// Encodes and parses the PEM format (RFC 7468).
 final class Pem {
     static final String CERTIFICATE = "CERTIFICATE";
     static final String PRIVATE_KEY = "PRIVATE KEY";
@@ -23,8 +23,8 @@ final class Pem {
 
     /// One block of a PEM file.
     ///
-    /// @param label what the block says it is, for example `CERTIFICATE`
-    /// @param body its lines, joined; base64 unless it has the headers of an old encrypted key
+    /// @param label the block type, for example `CERTIFICATE`
+    /// @param body the joined lines; base64 unless it has the headers of a legacy encrypted key
     record Block(String label, String body) {
         boolean hasHeaders() {
             return body.indexOf(':') >= 0;
@@ -41,9 +41,8 @@ final class Pem {
         }
     }
 
-    /// All whole blocks; text around them is skipped, as Go's reader does it. A begin line counts
-    /// only at the start of a line: a byte-order mark before it hides the block from etcd, hence
-    /// from us.
+    /// Returns all complete blocks and skips other text, as Go's parser does. `BEGIN` must start a
+    /// line: a byte order mark before it hides the block from etcd, so it does here too.
     static List<Block> parse(String text) {
         var blocks = new ArrayList<Block>();
         var lines = text.lines().map(String::stripTrailing).toList();
@@ -76,7 +75,7 @@ final class Pem {
         try {
             return certificate.getEncoded();
         } catch (CertificateEncodingException e) {
-            throw new IllegalStateException("a parsed certificate has no encoding", e);
+            throw new IllegalStateException("cannot encode certificate", e);
         }
     }
 

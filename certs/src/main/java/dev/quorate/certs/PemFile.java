@@ -15,24 +15,25 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Set;
 
-/// Reads certificate and key files; whatever is wrong with one has an error of its own that names
-/// the file.
+/// Reads certificate and key files. Each kind of problem has a specific error that names the file.
 final class PemFile {
     private static final int SIZE_MAX_BYTES = 1 << 20;
+    private static final String RESTORE_REMEDY =
+            "restore the file from a copy, or issue a new certificate";
     private static final int DER_SEQUENCE = 0x30;
     private static final Set<PosixFilePermission> OWNER_ONLY =
             PosixFilePermissions.fromString("rwx------");
 
     private PemFile() {}
 
-    /// All certificates in a file, at least one.
+    /// Returns all certificates in a file; there is at least one.
     static List<X509Certificate> certificates(Path file) throws IOException {
         var blocks = blocks(file);
         if (blocks.stream().anyMatch(block -> block.label().endsWith(Pem.PRIVATE_KEY))) {
             throw FileProblem.CERT_FILE_HOLDS_KEY.at(
                     file,
-                    "holds a private key beside the certificate, where everybody may read it",
-                    "move the PRIVATE KEY block to a file of its own with mode 0600");
+                    "contains a private key, but certificate files are public",
+                    "move the PRIVATE KEY block to a separate file with mode 0600");
         }
         var certificates =
                 blocks.stream()
@@ -45,16 +46,16 @@ final class PemFile {
         return certificates;
     }
 
-    /// The one private key in a file, which nobody but its owner may be able to read.
+    /// Returns the single private key in a file, which only its owner may be able to access.
     static PrivateKey privateKey(Path file) throws IOException {
         var blocks = blocks(file);
         var mode = Files.getPosixFilePermissions(file);
         if (!OWNER_ONLY.containsAll(mode)) {
             throw FileProblem.KEY_FILE_MODE.at(
                     file,
-                    "is a private key that others can use: its mode is "
+                    "is a private key that other users can access: its mode is "
                             + PosixFilePermissions.toString(mode),
-                    "run `chmod 600 %s`; if others could log in here, replace the key too"
+                    "chmod 600 %s  # also replace the key if other users can log in to this machine"
                             .formatted(file));
         }
         var keys = blocks.stream().filter(b -> b.label().endsWith(Pem.PRIVATE_KEY)).toList();
@@ -64,8 +65,8 @@ final class PemFile {
         if (keys.size() > 1) {
             throw FileProblem.KEY_FILE_SEVERAL.at(
                     file,
-                    "holds %d private keys".formatted(keys.size()),
-                    "leave only the one that belongs to the certificate");
+                    "contains %d private keys".formatted(keys.size()),
+                    "keep only the key that matches the certificate");
         }
         return privateKey(file, keys.getFirst());
     }
@@ -74,24 +75,24 @@ final class PemFile {
         if (block.label().startsWith("ENCRYPTED") || block.hasHeaders()) {
             throw FileProblem.KEY_ENCRYPTED.at(
                     file,
-                    "is encrypted; etcd cannot ask for a password",
-                    "decrypt it: `openssl pkcs8 -topk8 -nocrypt -in %s -out key.pem`"
+                    "is encrypted, and etcd cannot prompt for a password",
+                    "openssl pkcs8 -topk8 -nocrypt -in %s -out key.pem  # decrypts the key"
                             .formatted(file));
         }
         if (!block.label().equals(Pem.PRIVATE_KEY)) {
             throw FileProblem.KEY_FORMAT.at(
                     file,
-                    "holds a key in the form '%s', not PKCS#8".formatted(block.label()),
-                    "convert it: `openssl pkcs8 -topk8 -nocrypt -in %s -out key.pem`"
+                    "contains a key of type '%s', not PKCS#8".formatted(block.label()),
+                    "openssl pkcs8 -topk8 -nocrypt -in %s -out key.pem  # converts the key"
                             .formatted(file));
         }
         return PrivateKeys.decode(decode(file, block))
                 .orElseThrow(() ->
                         FileProblem.KEY_FORMAT.at(
                                 file,
-                                "holds a damaged key, or one that is neither ECDSA, RSA nor"
+                                "contains a corrupt key, or a key that is not ECDSA, RSA or"
                                         + " Ed25519",
-                                "put the file back from a copy, or issue a new pair"));
+                                RESTORE_REMEDY));
     }
 
     private static X509Certificate certificate(Path file, Pem.Block block) {
@@ -101,10 +102,7 @@ final class PemFile {
                     CertificateFactory.getInstance("X.509").generateCertificate(der);
         } catch (CertificateException e) {
             throw FileProblem.CERT_FILE_DAMAGED.at(
-                    file,
-                    "holds a damaged certificate: " + e.getMessage(),
-                    "put the file back from a copy, or issue a new pair",
-                    e);
+                    file, "contains a corrupt certificate: " + e.getMessage(), RESTORE_REMEDY, e);
         }
     }
 
@@ -114,8 +112,8 @@ final class PemFile {
         } catch (IllegalArgumentException e) {
             throw FileProblem.CERT_FILE_DAMAGED.at(
                     file,
-                    "holds a %s block that is not base64".formatted(block.label()),
-                    "put the file back from a copy, or issue a new pair",
+                    "contains a %s block that is not base64".formatted(block.label()),
+                    RESTORE_REMEDY,
                     e);
         }
     }
@@ -123,8 +121,7 @@ final class PemFile {
     private static List<Pem.Block> blocks(Path file) throws IOException {
         var content = content(file);
         if (content.length == 0) {
-            throw FileProblem.CERT_FILE_EMPTY.at(
-                    file, "is empty", "put the file back from a copy, or issue a new pair");
+            throw FileProblem.CERT_FILE_EMPTY.at(file, "is empty", RESTORE_REMEDY);
         }
         if (content[0] == DER_SEQUENCE) {
             throw FileProblem.CERT_FILE_DER.at(
@@ -140,26 +137,26 @@ final class PemFile {
         if (!Files.exists(file)) {
             throw FileProblem.CERT_FILE_MISSING.at(
                     file,
-                    Files.isSymbolicLink(file) ? "points to a file that is missing" : "is missing",
-                    "put the file back from a copy, or issue a new pair");
+                    Files.isSymbolicLink(file) ? "is a link to a missing file" : "is missing",
+                    RESTORE_REMEDY);
         }
         if (!Files.isRegularFile(file)) {
             throw FileProblem.CERT_FILE_NOT_REGULAR.at(
-                    file, "is not a regular file", "put the PEM file in its place");
+                    file, "is not a regular file", "replace it with the PEM file");
         }
         if (Files.size(file) > SIZE_MAX_BYTES) {
             throw FileProblem.CERT_FILE_TOO_LARGE.at(
                     file,
-                    "has %d bytes, more than %d".formatted(Files.size(file), SIZE_MAX_BYTES),
-                    "leave only the PEM blocks in it");
+                    "is too large: %d bytes, limit %d".formatted(Files.size(file), SIZE_MAX_BYTES),
+                    "remove everything except the PEM blocks");
         }
         try {
             return Files.readAllBytes(file);
         } catch (AccessDeniedException e) {
             throw FileProblem.CERT_FILE_UNREADABLE.at(
                     file,
-                    "cannot be read by " + System.getProperty("user.name"),
-                    "run this as " + Files.getOwner(file).getName(),
+                    "cannot be read: permission denied for user " + System.getProperty("user.name"),
+                    "run the command as user " + Files.getOwner(file).getName(),
                     e);
         }
     }
@@ -167,7 +164,7 @@ final class PemFile {
     private static RuntimeException noBlock(Path file, String label) {
         return FileProblem.CERT_FILE_NOT_PEM.at(
                 file,
-                "has no whole '%s' block at the start of a line".formatted(label),
-                "check that it is a PEM file, complete and without a byte-order mark");
+                "has no complete '%s' block at the start of a line".formatted(label),
+                "check that the file is complete, in PEM format, and has no byte order mark");
     }
 }

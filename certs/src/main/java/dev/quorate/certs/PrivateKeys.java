@@ -14,25 +14,25 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.List;
 import java.util.Optional;
 
-/// Private keys of the kinds that etcd reads: ECDSA, RSA and Ed25519, in PKCS#8.
+/// Handles the private key types that etcd reads: ECDSA, RSA and Ed25519 in PKCS#8.
 final class PrivateKeys {
     private static final List<String> ALGORITHMS = List.of("EC", "EdDSA", "RSA");
     private static final int CHALLENGE_BYTES = 32;
 
     private PrivateKeys() {}
 
-    /// A new key on P-256, which every version of etcd and every common tool reads.
+    /// Generates a P-256 key, which all etcd versions and common tools support.
     static KeyPair generate() {
         try {
             var generator = KeyPairGenerator.getInstance("EC");
             generator.initialize(new ECGenParameterSpec("secp256r1"));
             return generator.generateKeyPair();
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JDK has no P-256", e);
+            throw new IllegalStateException("this JDK does not support P-256", e);
         }
     }
 
-    /// The key in a PKCS#8 structure, or nothing if it is none of a known algorithm.
+    /// Decodes a PKCS#8 key, or returns empty if it is not a key of a supported algorithm.
     static Optional<PrivateKey> decode(byte[] pkcs8) {
         return ALGORITHMS.stream()
                 .flatMap(algorithm -> decode(algorithm, pkcs8).stream())
@@ -46,22 +46,22 @@ final class PrivateKeys {
         } catch (InvalidKeySpecException e) {
             return Optional.empty();
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JDK has no " + algorithm, e);
+            throw new IllegalStateException("this JDK does not support " + algorithm, e);
         }
     }
 
-    /// The name of the signature algorithm that goes with a key, with SHA-256 where there is a
-    /// choice.
+    /// Returns the signature algorithm for a key type, using SHA-256 where there is a choice.
     static String signatureAlgorithm(String keyAlgorithm) {
         return switch (keyAlgorithm) {
             case "EC" -> "SHA256withECDSA";
             case "RSA" -> "SHA256withRSA";
             case "EdDSA", "Ed25519" -> "Ed25519";
-            default -> throw new IllegalArgumentException("unknown key kind " + keyAlgorithm);
+            default ->
+                    throw new IllegalArgumentException("unsupported key algorithm " + keyAlgorithm);
         };
     }
 
-    /// Whether the two halves belong together: what one signs, the other verifies.
+    /// Returns true if the public key verifies a signature made with the private key.
     static boolean match(PrivateKey privateKey, PublicKey publicKey) {
         var challenge = new byte[CHALLENGE_BYTES];
         new SecureRandom().nextBytes(challenge);
@@ -74,7 +74,7 @@ final class PrivateKeys {
             signature.update(challenge);
             return signature.verify(signed);
         } catch (GeneralSecurityException e) {
-            return false; // another algorithm or curve
+            return false; // different algorithm or curve
         }
     }
 }

@@ -10,18 +10,17 @@ import java.util.Optional;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/// Keeps the certificate that a server shows, and leaves the judgement to another trust manager.
-///
-/// Of one handshake only.
+/// Records the server's certificate and delegates validation to another trust manager. Use one
+/// instance per handshake.
 final class RecordingTrustManager extends X509ExtendedTrustManager {
-    private final X509ExtendedTrustManager judge;
+    private final X509ExtendedTrustManager delegate;
     private volatile @Nullable Judged judged;
 
-    RecordingTrustManager(X509ExtendedTrustManager judge) {
-        this.judge = judge;
+    RecordingTrustManager(X509ExtendedTrustManager delegate) {
+        this.delegate = delegate;
     }
 
-    /// What became of the server's certificate.
+    /// The result of validating the server's certificate.
     sealed interface Judged {
         X509Certificate served();
     }
@@ -30,7 +29,7 @@ final class RecordingTrustManager extends X509ExtendedTrustManager {
 
     record Declined(X509Certificate served, String reason) implements Judged {}
 
-    /// Empty as long as the server has shown none.
+    /// Returns the result, or empty if the server has not sent a certificate.
     Optional<Judged> judged() {
         return Optional.ofNullable(judged);
     }
@@ -38,42 +37,42 @@ final class RecordingTrustManager extends X509ExtendedTrustManager {
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        record(chain, () -> judge.checkServerTrusted(chain, authType, socket));
+        record(chain, () -> delegate.checkServerTrusted(chain, authType, socket));
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        record(chain, () -> judge.checkServerTrusted(chain, authType, engine));
+        record(chain, () -> delegate.checkServerTrusted(chain, authType, engine));
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType)
             throws CertificateException {
-        record(chain, () -> judge.checkServerTrusted(chain, authType));
+        record(chain, () -> delegate.checkServerTrusted(chain, authType));
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        judge.checkClientTrusted(chain, authType, socket);
+        delegate.checkClientTrusted(chain, authType, socket);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        judge.checkClientTrusted(chain, authType, engine);
+        delegate.checkClientTrusted(chain, authType, engine);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType)
             throws CertificateException {
-        judge.checkClientTrusted(chain, authType);
+        delegate.checkClientTrusted(chain, authType);
     }
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-        return judge.getAcceptedIssuers();
+        return delegate.getAcceptedIssuers();
     }
 
     private interface Check {

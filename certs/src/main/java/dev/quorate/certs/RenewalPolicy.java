@@ -4,28 +4,28 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 
-/// When a leaf certificate is to be replaced: once less than a third of its life is left, and while
-/// nobody accepts it yet, since it was issued by a clock that was ahead.
+/// Decides when to renew a leaf certificate: when less than a third of its lifetime remains, or
+/// when it is not valid yet because the issuing clock was ahead.
 public final class RenewalPolicy {
     private static final int LIFE_PARTS = 3;
 
     private RenewalPolicy() {}
 
-    /// What is to be done about a leaf certificate.
+    /// The renewal status of a leaf certificate.
     public enum Verdict {
-        /// More than a third of its life is left.
+        /// At least a third of the lifetime remains.
         FRESH,
-        /// Renew it now.
+        /// The certificate should be renewed now.
         DUE,
-        /// It is due, but its CA ends with it: a new leaf would live no longer, so the CA is to be
+        /// Renewal is due but would not help, because the CA expires with the leaf. The CA must be
         /// replaced.
         LIMITED_BY_CA
     }
 
-    /// Judges a leaf by its dates.
+    /// Evaluates a leaf by its dates.
     ///
-    /// Life is counted from the time of issue, which is an hour after NotBefore; else a leaf that
-    /// lives for minutes would be born due.
+    /// The lifetime is counted from the time of issue, one hour after NotBefore. Otherwise a leaf
+    /// that is valid for minutes would be due immediately.
     public static Verdict judge(Instant notBefore, Instant notAfter, Instant caEnd, Instant now) {
         if (now.isBefore(notBefore)) {
             return Verdict.DUE;
@@ -40,7 +40,6 @@ public final class RenewalPolicy {
         return notAfter.isBefore(caEnd) ? Verdict.DUE : Verdict.LIMITED_BY_CA;
     }
 
-    /// As above, for parsed certificates.
     public static Verdict judge(X509Certificate leaf, X509Certificate authority, Instant now) {
         return judge(
                 leaf.getNotBefore().toInstant(),

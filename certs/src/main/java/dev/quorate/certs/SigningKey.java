@@ -14,7 +14,7 @@ import java.security.Signature;
 import java.security.interfaces.EdECPrivateKey;
 import java.security.spec.NamedParameterSpec;
 
-/// The Ed25519 key with which a cluster signs what it puts into a store.
+/// The Ed25519 key that signs a cluster's objects in the backup store.
 public final class SigningKey {
     private final PrivateKey privateKey;
     private final VerifyingKey verifyingKey;
@@ -29,36 +29,37 @@ public final class SigningKey {
             var keys = KeyPairGenerator.getInstance("Ed25519").generateKeyPair();
             return new SigningKey(keys.getPrivate(), new VerifyingKey(keys.getPublic()));
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JDK has no Ed25519", e);
+            throw new IllegalStateException("this JDK does not support Ed25519", e);
         }
     }
 
-    /// Reads the key from a PKCS#8 PEM file; the public half is computed from it.
+    /// Loads the key from a PKCS#8 PEM file and derives the public key.
     ///
-    /// @throws OperatorException if the file is unusable, open to others, or of another kind of key
+    /// @throws OperatorException if the file is unusable, accessible to other users, or not an
+    ///   Ed25519 key
     public static SigningKey load(Path file) throws IOException {
         var key = PemFile.privateKey(file);
         if (!(key instanceof EdECPrivateKey edwards)
                 || !edwards.getParams().getName().equals("Ed25519")) {
             throw FileProblem.KEY_FORMAT.at(
                     file,
-                    "holds a key of the kind %s, not Ed25519".formatted(key.getAlgorithm()),
-                    "put the cluster's signing key back from a copy of its pki directory");
+                    "contains a key of type %s, not Ed25519".formatted(key.getAlgorithm()),
+                    "restore the signing key from a copy of the cluster's pki directory");
         }
         return new SigningKey(key, verifyingKey(edwards));
     }
 
-    /// Writes the key with mode 0600, wholly or not at all.
+    /// Writes the key atomically with mode 0600.
     ///
-    /// @throws IllegalStateException if there is a file already: a signing key is never replaced
+    /// @throws IllegalStateException if the file exists; a signing key is never replaced
     public void save(Path file) throws IOException {
         if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-            throw new IllegalStateException(file + " exists already");
+            throw new IllegalStateException(file + " already exists");
         }
         DurableWrite.carryOut(DurableWrite.key(file, Pem.encode(privateKey)));
     }
 
-    /// The 64 bytes of the signature over the content.
+    /// Returns the 64-byte signature of the content.
     public byte[] sign(byte[] content) {
         try {
             var signature = Signature.getInstance("Ed25519");
@@ -66,7 +67,7 @@ public final class SigningKey {
             signature.update(content);
             return signature.sign();
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("an Ed25519 key that cannot sign", e);
+            throw new IllegalStateException("cannot sign with the Ed25519 key", e);
         }
     }
 
@@ -79,35 +80,37 @@ public final class SigningKey {
         return "SigningKey[%s, key redacted]".formatted(verifyingKey.fingerprint());
     }
 
-    /// The JDK cannot go from the private half to the public one, but it makes a pair from 32
-    /// random bytes, which are the private half (RFC 8032, 5.1.5): it is given those again.
+    /// Derives the public key. The JDK has no API for this, but it generates a pair from 32 random
+    /// bytes that become the private key (RFC 8032, 5.1.5), so this method supplies those bytes.
     private static VerifyingKey verifyingKey(EdECPrivateKey key) {
         var seed =
                 key.getBytes()
-                        .orElseThrow(() -> new IllegalStateException("a key without its seed"));
+                        .orElseThrow(
+                                () -> new IllegalStateException("the Ed25519 key has no seed"));
         try {
             var generator = KeyPairGenerator.getInstance("Ed25519");
-            generator.initialize(NamedParameterSpec.ED25519, new Known(seed));
+            generator.initialize(NamedParameterSpec.ED25519, new FixedSeed(seed));
             return new VerifyingKey(generator.generateKeyPair().getPublic());
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JDK has no Ed25519", e);
+            throw new IllegalStateException("this JDK does not support Ed25519", e);
         }
     }
 
-    /// What is random about a key that exists already.
-    private static final class Known extends SecureRandom {
+    /// A `SecureRandom` that returns the seed of an existing key.
+    private static final class FixedSeed extends SecureRandom {
         private static final long serialVersionUID = 1;
 
         private final byte[] bytes;
 
-        Known(byte[] bytes) {
+        FixedSeed(byte[] bytes) {
             this.bytes = bytes;
         }
 
         @Override
         public void nextBytes(byte[] target) {
             if (target.length != bytes.length) {
-                throw new IllegalStateException("this JDK makes Ed25519 keys in another way");
+                throw new IllegalStateException(
+                        "this JDK requested an unexpected Ed25519 seed length");
             }
             System.arraycopy(bytes, 0, target, 0, bytes.length);
         }

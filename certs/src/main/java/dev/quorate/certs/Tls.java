@@ -16,11 +16,11 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/// The JDK's TLS, set up from PEM files, identities and CA certificates instead of key store files.
+/// Configures the JDK's TLS from PEM files and certificates instead of key store files.
 public final class Tls {
     private Tls() {}
 
-    /// The versions that etcd takes.
+    /// The TLS versions that etcd accepts.
     enum Version {
         V1_2("TLSv1.2"),
         V1_3("TLSv1.3");
@@ -36,9 +36,9 @@ public final class Tls {
         }
     }
 
-    /// Begins, on a thread of its own, what the first handshake of a process would wait for: before
-    /// it uses P-256 the JDK computes a table, which takes a tenth of a second as long as nothing
-    /// is compiled (`sun.security.util.ECOperations`, JDK 25).
+    /// Warms up P-256 in the background, so that the first handshake does not wait. The JDK
+    /// computes a table on first use, which takes about 100ms in the interpreter
+    /// (`sun.security.util.ECOperations`, JDK 25).
     public static void prepare() {
         Thread.ofPlatform().daemon().name("p-256").start(PrivateKeys::generate);
     }
@@ -49,18 +49,18 @@ public final class Tls {
             context.init(keys.toArray(KeyManager[]::new), new TrustManager[] {trust}, null);
             return context;
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JDK has no TLS", e);
+            throw new IllegalStateException("this JDK does not support TLS", e);
         }
     }
 
-    /// Presents the certificate in one PEM file, whose key is in the other.
+    /// Returns a key manager for a PEM certificate and key.
     ///
     /// @throws OperatorException if a file is unusable
     public static KeyManager keyManager(Path certificate, Path key) throws IOException {
         return new FixedKeyManager(PemFile.certificates(certificate), PemFile.privateKey(key));
     }
 
-    /// Trusts the CA certificates in a PEM file.
+    /// Returns a trust manager for the CA certificates in a PEM file.
     ///
     /// @throws OperatorException if the file is unusable
     public static TrustManager trustManager(Path authorities) throws IOException {
@@ -84,18 +84,19 @@ public final class Tls {
                     .filter(X509ExtendedTrustManager.class::isInstance)
                     .map(X509ExtendedTrustManager.class::cast)
                     .findFirst()
-                    .orElseThrow(() -> new IllegalStateException("this JDK has no PKIX"));
+                    .orElseThrow(() -> new IllegalStateException("this JDK does not support PKIX"));
         } catch (GeneralSecurityException | IOException e) {
             throw new IllegalStateException("cannot use these CA certificates", e);
         }
     }
 
-    /// Whether a handshake failed since the server does not take the offered version.
+    /// Returns true if the server rejected the offered TLS version.
     static boolean isVersionAlert(String reason) {
         return reason.equals("alert protocol_version");
     }
 
-    /// Whether what the server sent was no TLS record at all; the JDK has no type for it.
+    /// Returns true if the server's response was not a TLS record. The JDK has no exception type
+    /// for this.
     static boolean isNoTls(IOException problem) {
         return HandshakeAttempt.reason(problem).startsWith("Unsupported or unrecognized SSL");
     }

@@ -9,8 +9,7 @@ import java.security.Signature;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.Base64;
 
-/// The public half of a cluster's [SigningKey], which tells what the cluster wrote from what others
-/// did.
+/// The public key of a cluster's [SigningKey], used to verify that the cluster wrote an object.
 public final class VerifyingKey {
     private final PublicKey key;
 
@@ -18,9 +17,9 @@ public final class VerifyingKey {
         this.key = key;
     }
 
-    /// Reads a key from its X.509 encoding.
+    /// Decodes a key from its X.509 encoding.
     ///
-    /// @throws IllegalArgumentException if the bytes are no Ed25519 key
+    /// @throws IllegalArgumentException if the bytes are not an Ed25519 key
     public static VerifyingKey decode(byte[] x509) {
         try {
             return new VerifyingKey(
@@ -30,15 +29,14 @@ public final class VerifyingKey {
         }
     }
 
-    /// Reads a key from the text that [#toBase64] gives.
+    /// Parses the output of [#toBase64].
     ///
-    /// @throws IllegalArgumentException if the text is no base64 of an Ed25519 key
+    /// @throws IllegalArgumentException if the text is not a base64-encoded Ed25519 key
     public static VerifyingKey parse(String base64) {
         return decode(Base64.getDecoder().decode(base64));
     }
 
-    /// Whether the signature is of this very content by the private half of this key. Anything that
-    /// is no signature at all is false, too.
+    /// Returns true if the signature is valid for the content. A malformed signature returns false.
     public boolean verify(byte[] content, byte[] signature) {
         try {
             var verifier = Signature.getInstance("Ed25519");
@@ -50,18 +48,18 @@ public final class VerifyingKey {
         }
     }
 
-    /// The X.509 encoding (SubjectPublicKeyInfo).
+    /// Returns the X.509 encoding (SubjectPublicKeyInfo).
     public byte[] encoded() {
         return key.getEncoded();
     }
 
-    /// The X.509 encoding as padded base64.
+    /// Returns the X.509 encoding as padded base64.
     public String toBase64() {
         return Base64.getEncoder().encodeToString(encoded());
     }
 
-    /// `SHA256:` and the unpadded base64 of the SHA-256 of the X.509 encoding: what a person
-    /// compares.
+    /// Returns the fingerprint that operators compare: `SHA256:` and the unpadded base64 SHA-256 of
+    /// the X.509 encoding.
     public String fingerprint() {
         var digest = Sha256.newDigest().digest(encoded());
         return "SHA256:" + Base64.getEncoder().withoutPadding().encodeToString(digest);

@@ -1,4 +1,4 @@
-/// Certificate authorities, leaf certificates, and what a listener really serves.
+/// Certificate authorities, leaf certificates, signing keys and TLS handshake probes.
 @NullMarked
 package dev.quorate.certs;
 

@@ -13,7 +13,7 @@ import java.util.List;
 
 class AlternativeNameTest {
     @Test
-    void aLiteralIsAnAddressAndTheRestAreNames() {
+    void parsesIpLiteralsAndDnsNames() {
         assertThat(AlternativeName.parse("10.0.0.1"))
                 .isEqualTo(new AlternativeName.Ip(InetAddress.ofLiteral("10.0.0.1")));
         assertThat(AlternativeName.parse("fd00::1"))
@@ -39,12 +39,12 @@ class AlternativeNameTest {
                 "h1.",
                 "ä"
             })
-    void refusesWhatIsNeither(String text) {
+    void rejectsInvalidNames(String text) {
         assertThatIllegalArgumentException().isThrownBy(() -> AlternativeName.parse(text));
     }
 
     @Test
-    void aRequestNeedsANameAndALife() {
+    void requestRequiresCommonNameAndPositiveValidity() {
         assertThatIllegalArgumentException().isThrownBy(() -> request(" ", Duration.ofDays(1)));
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> request("n".repeat(65), Duration.ofDays(1)));

@@ -32,7 +32,7 @@ class CertificateAuthorityTest {
     private final CertificateAuthority authority = Samples.authority(NOW);
 
     @Test
-    void aCaMaySignLeavesAndRevocationsAndNothingElse() throws Exception {
+    void caCanSignOnlyLeavesAndCrls() throws Exception {
         var certificate = authority.certificate();
 
         certificate.verify(certificate.getPublicKey());
@@ -47,7 +47,7 @@ class CertificateAuthorityTest {
     }
 
     @Test
-    void aLeafIsWhatEveryEtcdAcceptsAsServerAndAsClient() throws Exception {
+    void leafIsValidForServerAndClientAuthentication() throws Exception {
         var names =
                 List.of(
                         AlternativeName.parse("10.0.1.11"),
@@ -79,7 +79,7 @@ class CertificateAuthorityTest {
     }
 
     @Test
-    void aLeafIsValidFromAnHourAgoForHostsWhoseClockIsBehind() {
+    void leafIsBackdatedByOneHour() {
         var leaf = issue(LEAF_LIFE, NOW.plusMillis(700)).certificate();
 
         assertThat(leaf.getNotBefore().toInstant()).isEqualTo(NOW.minus(Duration.ofHours(1)));
@@ -87,7 +87,7 @@ class CertificateAuthorityTest {
     }
 
     @Test
-    void aLeafNeverOutlivesItsCa() {
+    void leafNeverOutlivesCa() {
         var caEnd = authority.certificate().getNotAfter().toInstant();
 
         var leaf = issue(LEAF_LIFE, caEnd.minus(Duration.ofDays(10))).certificate();
@@ -96,7 +96,7 @@ class CertificateAuthorityTest {
     }
 
     @Test
-    void anExpiredCaIssuesNothingAndSaysSo() {
+    void expiredCaRefusesToIssue() {
         var caEnd = authority.certificate().getNotAfter().toInstant();
 
         assertThatThrownBy(() -> issue(LEAF_LIFE, caEnd))
@@ -107,7 +107,7 @@ class CertificateAuthorityTest {
     }
 
     @Test
-    void aCaThatIsNotYetValidIssuesNothing() {
+    void notYetValidCaRefusesToIssue() {
         assertThatThrownBy(() -> issue(LEAF_LIFE, NOW.minus(Duration.ofDays(1))))
                 .isInstanceOf(OperatorException.class)
                 .hasMessageContaining("valid from 2026-03-01T11:00:00Z");
@@ -128,7 +128,7 @@ class CertificateAuthorityTest {
     }
 
     @Test
-    void isTheSameAfterSavingAndLoading() throws Exception {
+    void roundTripsThroughSaveAndLoad() throws Exception {
         authority.save(directory.resolve("ca"));
 
         var loaded = CertificateAuthority.load(directory.resolve("ca"));
@@ -140,7 +140,7 @@ class CertificateAuthorityTest {
     }
 
     @Test
-    void loadsACaThatAnotherToolMadeWithRsa() throws Exception {
+    void loadsExternalRsaCa() throws Exception {
         bring(authorityWith(rsa(2048)));
 
         var leaf =
@@ -209,7 +209,7 @@ class CertificateAuthorityTest {
     }
 
     @Test
-    void showsNoKeyAsText() {
+    void toStringRedactsKeys() {
         var identity = issue(LEAF_LIFE, NOW);
 
         assertThat(authority.toString()).contains("test CA").contains("redacted");

@@ -36,7 +36,7 @@ class CertificateStatusTest {
     }
 
     @Test
-    void saysWhatIsInTheCertificateAndHowLongItLasts() throws Exception {
+    void reportsCertificateDetailsAndRemainingValidity() throws Exception {
         var served = ClusterPki.open(root).member("m1").server().read().certificate();
 
         assertThat(statusAfter(Duration.ofDays(61)).get(3))
@@ -53,7 +53,7 @@ class CertificateStatusTest {
     }
 
     @Test
-    void anExpiredPairHasANegativeRest() throws Exception {
+    void expiredPairHasNegativeRemainingTime() throws Exception {
         assertThat(statusAfter(Duration.ofDays(100)).getLast())
                 .isInstanceOfSatisfying(
                         Usable.class,
@@ -61,7 +61,7 @@ class CertificateStatusTest {
     }
 
     @Test
-    void anAuthorityNearItsEndIsToBeReplacedNotRenewed() throws Exception {
+    void caNearExpiryNeedsReplacement() throws Exception {
         assertThat(statusAfter(Duration.ofDays(3000)).getFirst())
                 .isInstanceOfSatisfying(
                         Usable.class,
@@ -71,7 +71,7 @@ class CertificateStatusTest {
     }
 
     @Test
-    void anUnusablePairIsShownBesideTheOthers() throws Exception {
+    void listsUnusablePairAlongsideUsableOnes() throws Exception {
         Files.delete(root.resolve("members/m1/peer/current/key.pem"));
 
         var status = statusAfter(Duration.ZERO);
@@ -85,7 +85,7 @@ class CertificateStatusTest {
     }
 
     @Test
-    void theEarliestExpiryIsThatOfTheFirstToEndOfThoseThatCanBeRead() throws Exception {
+    void earliestExpirySkipsUnreadableCertificates() throws Exception {
         var pki = ClusterPki.open(root);
         var soon = Duration.ofDays(7);
         pki.issueMember("m2", Samples.LOOPBACK, soon, Samples.NOW);
@@ -98,7 +98,7 @@ class CertificateStatusTest {
     }
 
     @Test
-    void toLookAtTheExpiryTakesNoKeyOfAnAuthority() throws Exception {
+    void earliestExpiryDoesNotNeedCaKeys() throws Exception {
         Files.delete(root.resolve("peer-ca/current/key.pem"));
         Files.delete(root.resolve("client-ca/current/key.pem"));
 

@@ -29,7 +29,7 @@ class ClusterPkiTest {
     @TempDir Path root;
 
     @Test
-    void givesPeersAndClientsAuthoritiesOfTheirOwn() throws Exception {
+    void usesSeparatePeerAndClientCas() throws Exception {
         var pki = create("pki");
         var files = pki.issueMember("m1", Samples.LOOPBACK, LEAF_LIFE, NOW);
         var peerCa = pki.peerAuthority().certificate();
@@ -43,7 +43,7 @@ class ClusterPkiTest {
     }
 
     @Test
-    void aClientCannotPoseAsAMember() throws Exception {
+    void clientCannotImpersonateMember() throws Exception {
         var pki = create("pki");
 
         var client = pki.issueClient("backup-reader", LEAF_LIFE, NOW).read();
@@ -54,7 +54,7 @@ class ClusterPkiTest {
     }
 
     @Test
-    void namesTheFlagsOfEtcdWithPathsThatStay() throws Exception {
+    void etcdFlagsAreStableAcrossRenewal() throws Exception {
         var pki = create("pki");
         var files = pki.issueMember("m1", Samples.LOOPBACK, LEAF_LIFE, NOW);
         var flags = files.etcdFlags();
@@ -76,7 +76,7 @@ class ClusterPkiTest {
     }
 
     @Test
-    void creatingAgainChangesNothing() throws Exception {
+    void createIsIdempotent() throws Exception {
         var first = create("pki");
         var own = own(first);
 
@@ -88,7 +88,7 @@ class ClusterPkiTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"client-ca", "signer", "clients"})
-    void creatingAgainCompletesWhatWasInterrupted(String missing) throws Exception {
+    void createCompletesInterruptedCreate(String missing) throws Exception {
         var first = create("pki");
         var peerCa = first.peerAuthority().certificate();
         var clientCa = first.clientAuthority().certificate();
@@ -103,7 +103,7 @@ class ClusterPkiTest {
     }
 
     @Test
-    void creatingAgainCompletesACaWhoseWriteWasInterrupted() throws Exception {
+    void createCompletesPartiallyWrittenCa() throws Exception {
         var half = Files.createDirectories(root.resolve("pki/peer-ca/000001"));
         Files.writeString(half.resolve("cert.pem"), "half");
 
@@ -116,7 +116,7 @@ class ClusterPkiTest {
     }
 
     @Test
-    void neverReplacesACaThatItCannotRead() throws Exception {
+    void neverReplacesUnreadableCa() throws Exception {
         create("pki");
         var key = root.resolve("pki/peer-ca/current/key.pem");
         Files.writeString(key, "damaged");
@@ -129,7 +129,7 @@ class ClusterPkiTest {
     }
 
     @Test
-    void saysWhatIsMissingWhenOpened() {
+    void reportsMissingFilesAfterOpen() {
         assertThatThrownBy(() -> ClusterPki.open(root.resolve("nothing")))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
@@ -139,7 +139,7 @@ class ClusterPkiTest {
     }
 
     @Test
-    void takesTheAuthoritiesOfAnotherClusterButNotItsSigner() throws Exception {
+    void copiesCasButNotSigningKeyFromAnotherCluster() throws Exception {
         var source = create("source");
 
         var copy = createFrom("source", "copy");
@@ -152,7 +152,7 @@ class ClusterPkiTest {
     }
 
     @Test
-    void takesAuthoritiesThatLieInPlainFiles() throws Exception {
+    void importsCasFromPlainFiles() throws Exception {
         create("source");
         for (var name : List.of("peer-ca", "client-ca")) {
             var plain = Files.createDirectories(root.resolve("plain").resolve(name));
@@ -171,7 +171,7 @@ class ClusterPkiTest {
     }
 
     @Test
-    void createsNothingFromAuthoritiesThatCannotBeUsed() throws Exception {
+    void createsNothingFromUnusableCas() throws Exception {
         create("source");
         Files.delete(root.resolve("source/client-ca/current/key.pem"));
 
@@ -183,7 +183,7 @@ class ClusterPkiTest {
     }
 
     @Test
-    void keepsItsOwnAuthoritiesWhenOthersAreGiven() throws Exception {
+    void refusesToReplaceExistingCas() throws Exception {
         var own = create("pki");
         create("source");
 
@@ -200,7 +200,7 @@ class ClusterPkiTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", ".", "..", "a/b", "../m1", ".hidden", "-c", "a b", "ä"})
-    void refusesNamesThatAreNoFileNames(String name) throws Exception {
+    void rejectsNamesThatAreNotSafeFileNames(String name) throws Exception {
         var pki = create("pki");
 
         assertThatThrownBy(() -> pki.issueClient(name, LEAF_LIFE, NOW))
@@ -212,7 +212,7 @@ class ClusterPkiTest {
     }
 
     @Test
-    void forgetsARemovedMemberAndNoOther() throws Exception {
+    void deletesOnlyRemovedMembersCertificates() throws Exception {
         var pki = create("pki");
         pki.issueMember("m1", Samples.LOOPBACK, LEAF_LIFE, NOW);
         pki.issueMember("m2", Samples.LOOPBACK, LEAF_LIFE, NOW);

@@ -22,34 +22,33 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/// Stops a list of file operations after each one, takes away what a power cut may take, and looks
-/// at what is left.
+/// Simulates a power failure after each file operation in a list and checks the resulting files.
 ///
-/// What may be taken: the content of files that were not synced (all of it, or the second half),
-/// and the entries of directories that were not synced, in any combination that keeps the order of
-/// operations on one path. That is what POSIX leaves open; real file systems are kinder.
+/// A failure may lose the content of unsynced files (all of it, or the second half) and the entries
+/// of unsynced directories, in any combination that preserves the order of operations on each path.
+/// POSIX allows all of these; real file systems lose less.
 final class CrashSweep {
     private static final int RANDOM_LOSSES = 12;
 
-    private final Path home;
+    private final Path workDir;
     private final Path before;
 
-    /// @param home the directory that the operations work in
-    /// @param before a copy of it as it is before the first operation
-    CrashSweep(Path home, Path before) {
-        this.home = home;
+    /// @param workDir the directory that the operations modify
+    /// @param before a copy of that directory from before the first operation
+    CrashSweep(Path workDir, Path before) {
+        this.workDir = workDir;
         this.before = before;
     }
 
-    /// What a crash can leave behind, judged.
+    /// Checks the files after a simulated crash.
     interface Check {
-        /// What is wrong, if anything is.
+        /// Returns the problem, if any.
         ///
-        /// @param complete whether all operations had been carried out
+        /// @param complete true if all operations had been applied
         Optional<String> problem(boolean complete) throws IOException;
     }
 
-    /// A problem if there is any, looked for from the last point of crash to the first.
+    /// Returns the first problem found, trying crash points from last to first.
     Optional<String> problem(List<FileOperation> operations, Check check) throws IOException {
         for (int done = operations.size(); done >= 0; done--) {
             var problem = problemAfter(operations.subList(0, done), operations.size(), check);
@@ -73,7 +72,7 @@ final class CrashSweep {
         return Optional.empty();
     }
 
-    /// The lists of operations that may be all that is left of those carried out, each once.
+    /// Returns the distinct subsets of the applied operations that may survive a crash.
     private static Set<List<FileOperation>> survivors(List<FileOperation> done) {
         Set<List<FileOperation>> all = new LinkedHashSet<>();
         all.add(done);
@@ -86,16 +85,16 @@ final class CrashSweep {
         return all;
     }
 
-    /// Makes the directory as it was before the first operation.
+    /// Resets the directory to its state before the first operation.
     void restore() throws IOException {
-        if (Files.exists(home)) {
-            deleteAll(home);
+        if (Files.exists(workDir)) {
+            deleteAll(workDir);
         }
         try (Stream<Path> all = Files.walk(before)) {
             for (var path : all.sorted().toList()) {
                 Files.copy(
                         path,
-                        home.resolve(before.relativize(path).toString()),
+                        workDir.resolve(before.relativize(path).toString()),
                         LinkOption.NOFOLLOW_LINKS,
                         StandardCopyOption.COPY_ATTRIBUTES);
             }
@@ -104,13 +103,13 @@ final class CrashSweep {
 
     private static void carryOut(List<FileOperation> operations) throws IOException {
         for (var operation : operations) {
-            // Within a directory that is lost all is lost.
+            // Everything inside a lost directory is lost too.
             var parent = Objects.requireNonNull(places(operation).getLast().getParent());
             if (!Files.isDirectory(parent)) {
                 continue;
             }
             switch (operation) {
-                // A deleted directory takes with it whatever deletion within it was lost.
+                // Deleting a directory also removes entries whose own deletion was lost.
                 case Delete(var path) when Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS) ->
                         deleteAll(path);
                 case Sync _ -> {}

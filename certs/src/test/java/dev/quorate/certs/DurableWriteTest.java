@@ -28,17 +28,17 @@ class DurableWriteTest {
     private final TlsCredentials renewed = Samples.identity("m1");
     private final TlsCredentials later = Samples.identity("m1");
 
-    private Path home = Path.of("unset");
+    private Path workDir = Path.of("unset");
     private Path before = Path.of("unset");
 
     @BeforeEach
     void makePlaces() throws Exception {
-        home = Files.createDirectory(root.resolve("home"));
+        workDir = Files.createDirectory(root.resolve("workDir"));
         before = Files.createDirectory(root.resolve("before"));
     }
 
     @Test
-    void aCrashAtAnyPointOfARenewalLeavesTheOldOrTheNewPairWhole() throws Exception {
+    void crashDuringRenewalLeavesOldOrNewPair() throws Exception {
         var operations = renewal();
 
         assertThat(renewalProblem(operations, true)).isEmpty();
@@ -46,7 +46,7 @@ class DurableWriteTest {
     }
 
     @Test
-    void aCrashAtAnyPointOfTheFirstWriteLeavesNothingOrTheWholePair() throws Exception {
+    void crashDuringFirstWriteLeavesNothingOrCompletePair() throws Exception {
         var operations = first();
 
         assertThat(firstProblem(operations, true)).isEmpty();
@@ -54,7 +54,7 @@ class DurableWriteTest {
     }
 
     @Test
-    void theCheckFindsEachForgottenSync() throws Exception {
+    void sweepDetectsEachMissingSyncInRenewal() throws Exception {
         var operations = renewal();
         for (int i = 0; i < operations.size(); i++) {
             if (operations.get(i) instanceof Sync) {
@@ -66,7 +66,7 @@ class DurableWriteTest {
     }
 
     @Test
-    void theCheckFindsEachForgottenSyncOfTheFirstWrite() throws Exception {
+    void sweepDetectsEachMissingSyncInFirstWrite() throws Exception {
         var operations = first();
         for (int i = 0; i < operations.size(); i++) {
             if (operations.get(i) instanceof Sync) {
@@ -78,7 +78,7 @@ class DurableWriteTest {
     }
 
     @Test
-    void theCheckFindsALinkThatIsReplacedTooEarly() throws Exception {
+    void sweepDetectsLinkReplacedTooEarly() throws Exception {
         var operations = new ArrayList<>(renewal());
         var link = operations.stream().filter(MakeLink.class::isInstance).findFirst().orElseThrow();
         var swap = operations.stream().filter(Rename.class::isInstance).findFirst().orElseThrow();
@@ -90,7 +90,7 @@ class DurableWriteTest {
     }
 
     @Test
-    void theCheckFindsAPairThatIsOverwrittenFileByFile() throws Exception {
+    void sweepDetectsInPlaceOverwrite() throws Exception {
         var pair = pair();
         pair.write(old);
         copyToBefore();
@@ -111,11 +111,11 @@ class DurableWriteTest {
     }
 
     @Test
-    void aCrashWhileTheSigningKeyIsWrittenLeavesNothingOrAllOfIt() throws Exception {
+    void crashDuringSigningKeyWriteLeavesNothingOrCompleteKey() throws Exception {
         var key = SigningKey.create();
         var sample = root.resolve("sample.pem");
         key.save(sample);
-        var file = home.resolve("signer/key.pem");
+        var file = workDir.resolve("signer/key.pem");
         var operations = DurableWrite.key(file, Files.readString(sample));
 
         CrashSweep.Check check =
@@ -130,18 +130,18 @@ class DurableWriteTest {
                         return Optional.of(e.problem());
                     }
                 };
-        assertThat(new CrashSweep(home, before).problem(operations, check)).isEmpty();
+        assertThat(new CrashSweep(workDir, before).problem(operations, check)).isEmpty();
         for (int i = 0; i < operations.size(); i++) {
             if (operations.get(i) instanceof Sync) {
                 var planted = without(operations, i);
-                assertThat(new CrashSweep(home, before).problem(planted, check)).isNotEmpty();
+                assertThat(new CrashSweep(workDir, before).problem(planted, check)).isNotEmpty();
             }
         }
     }
 
     @Test
-    void operationsDoNotShowSecrets() {
-        assertThat(new WriteFile(home, "secret", FileOperation.OWNER_ONLY).toString())
+    void toStringRedactsSecrets() {
+        assertThat(new WriteFile(workDir, "secret", FileOperation.OWNER_ONLY).toString())
                 .doesNotContain("secret")
                 .contains("redacted");
     }
@@ -161,9 +161,9 @@ class DurableWriteTest {
         return DurableWrite.pair(pair().directory(), renewed);
     }
 
-    private Optional<String> renewalProblem(List<FileOperation> operations, boolean andGoOn)
+    private Optional<String> renewalProblem(List<FileOperation> operations, boolean checkNextWrite)
             throws IOException {
-        return new CrashSweep(home, before)
+        return new CrashSweep(workDir, before)
                 .problem(
                         operations,
                         complete -> {
@@ -172,29 +172,29 @@ class DurableWriteTest {
                             if (!read.map(allowed::contains).orElse(false)) {
                                 return Optional.of("neither old nor new: " + read);
                             }
-                            return andGoOn ? problemOfNextWrite() : Optional.empty();
+                            return checkNextWrite ? problemOfNextWrite() : Optional.empty();
                         });
     }
 
-    private Optional<String> firstProblem(List<FileOperation> operations, boolean andGoOn)
+    private Optional<String> firstProblem(List<FileOperation> operations, boolean checkNextWrite)
             throws IOException {
-        return new CrashSweep(home, before)
+        return new CrashSweep(workDir, before)
                 .problem(
                         operations,
                         complete -> {
                             boolean nothing = !complete && !pair().exists();
                             var read = readable();
                             if (!nothing && !read.map(renewed::equals).orElse(false)) {
-                                return Optional.of("not the pair: " + read);
+                                return Optional.of("unexpected pair: " + read);
                             }
-                            return andGoOn ? problemOfNextWrite() : Optional.empty();
+                            return checkNextWrite ? problemOfNextWrite() : Optional.empty();
                         });
     }
 
     private Optional<String> problemOfNextWrite() throws IOException {
         pair().write(later);
         if (!readable().map(later::equals).orElse(false)) {
-            return Optional.of("the next write did not come through");
+            return Optional.of("the next write did not take effect");
         }
         try (Stream<Path> all = Files.list(pair().directory())) {
             var names = all.map(path -> path.getFileName().toString()).sorted().toList();
@@ -213,16 +213,16 @@ class DurableWriteTest {
     }
 
     private KeyPairDirectory pair() {
-        return new KeyPairDirectory(home.resolve("m1/server"));
+        return new KeyPairDirectory(workDir.resolve("m1/server"));
     }
 
     private void copyToBefore() throws IOException {
         for (var operation : DurableWrite.delete(before)) {
             operation.apply();
         }
-        Files.move(home, before);
-        Files.createDirectory(home);
-        new CrashSweep(home, before).restore();
+        Files.move(workDir, before);
+        Files.createDirectory(workDir);
+        new CrashSweep(workDir, before).restore();
     }
 
     private static List<FileOperation> without(List<FileOperation> operations, int index) {

@@ -45,7 +45,7 @@ class HandshakeProbeTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
-    void aListenerThatDemandsACertificateRejectsUsButShowsItsOwn(String protocol) throws Exception {
+    void anonymousProbeIsRejectedButSeesServerCertificate(String protocol) throws Exception {
         try (var listener = TlsServer.start(() -> server, protocol)) {
             var result =
                     HandshakeProbe.anonymous(server.trusted())
@@ -57,9 +57,9 @@ class HandshakeProbeTest {
     }
 
     @Test
-    void aCertificateOfAnotherCaIsRejected() throws Exception {
-        var stranger = issue(Samples.authority(now), List.of());
-        var disguised = new TlsCredentials(stranger.chain(), stranger.key(), server.trusted());
+    void clientCertificateFromOtherCaIsRejected() throws Exception {
+        var foreign = issue(Samples.authority(now), List.of());
+        var disguised = new TlsCredentials(foreign.chain(), foreign.key(), server.trusted());
         try (var listener = TlsServer.start(() -> server, "TLSv1.2", "TLSv1.3")) {
             var result = HandshakeProbe.as(disguised).probe(HOST, listener.port(), DEADLINE);
 
@@ -71,7 +71,7 @@ class HandshakeProbeTest {
     }
 
     @Test
-    void aServerOfAnotherCaIsUntrustedAndItsCertificateKnown() throws Exception {
+    void serverFromOtherCaIsUntrustedAndCertificateIsReturned() throws Exception {
         var other = Samples.authority(now).certificate();
         try (var listener = TlsServer.start(() -> server, "TLSv1.2")) {
             var result =
@@ -83,7 +83,7 @@ class HandshakeProbeTest {
     }
 
     @Test
-    void aServerOfAnotherNameIsUntrusted() throws Exception {
+    void serverWithWrongNameIsUntrusted() throws Exception {
         var elsewhere = issue(authority, List.of(AlternativeName.parse("10.9.9.9")));
         try (var listener = TlsServer.start(() -> elsewhere, "TLSv1.2")) {
             assertThat(HandshakeProbe.as(client).probe(HOST, listener.port(), DEADLINE))
@@ -94,7 +94,7 @@ class HandshakeProbeTest {
     }
 
     @Test
-    void anExpiredServerIsUntrustedAndItsCertificateKnown() throws Exception {
+    void expiredServerIsUntrustedAndCertificateIsReturned() throws Exception {
         var before = now.minus(Duration.ofDays(9));
         var aged = Samples.authority(before);
         var expired = aged.issue(Samples.request("m1", Duration.ofDays(1)), before);
@@ -110,7 +110,7 @@ class HandshakeProbeTest {
     }
 
     @Test
-    void aPlainServerSpeaksNoTls() throws Exception {
+    void reportsNoTlsForPlaintextServer() throws Exception {
         try (var listener = plain("HTTP/1.1 400 Bad Request\r\n\r\n")) {
             assertThat(HandshakeProbe.as(client).probe(HOST, listener.getLocalPort(), DEADLINE))
                     .isInstanceOf(HandshakeResult.NoTls.class);
@@ -118,7 +118,7 @@ class HandshakeProbeTest {
     }
 
     @Test
-    void aServerThatHangsUpIsBroken() throws Exception {
+    void reportsBrokenWhenServerClosesConnection() throws Exception {
         try (var listener = plain("")) {
             assertThat(HandshakeProbe.as(client).probe(HOST, listener.getLocalPort(), DEADLINE))
                     .isInstanceOf(HandshakeResult.Broken.class);
@@ -126,8 +126,8 @@ class HandshakeProbeTest {
     }
 
     @Test
-    void aPortWithoutAListenerRefuses() throws Exception {
-        // Bound, so that no other test listens there meanwhile.
+    void reportsRefusedWithoutListener() throws Exception {
+        // Bind the port so that no other test can listen on it.
         try (var silent = new Socket()) {
             silent.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
 
@@ -137,14 +137,14 @@ class HandshakeProbeTest {
     }
 
     @Test
-    void aHostWithoutAnAddressIsUnreachable() throws Exception {
+    void reportsUnreachableForUnresolvableHost() throws Exception {
         assertThat(HandshakeProbe.as(client).probe("no such host", 1, DEADLINE))
                 .isInstanceOf(HandshakeResult.Unreachable.class);
     }
 
     @Test
-    void aSilentServerTimesOut() throws Exception {
-        // Connections wait in its backlog; nobody accepts them.
+    void timesOutOnUnresponsiveServer() throws Exception {
+        // Connections stay in the backlog and are never accepted.
         try (var listener = new ServerSocket(0, 1, InetAddress.ofLiteral(HOST))) {
             var deadline = Duration.ofMillis(300);
 
@@ -154,7 +154,7 @@ class HandshakeProbeTest {
     }
 
     @Test
-    void noHandshakeFailsWhileThePairIsRenewedAgainAndAgain() throws Exception {
+    void handshakesSucceedDuringRepeatedRenewal() throws Exception {
         var files = new KeyPairDirectory(directory.resolve("server"));
         files.write(server);
         int renewals = 40;
@@ -189,7 +189,7 @@ class HandshakeProbeTest {
         return by.issue(new CertificateRequest("m1", names, Duration.ofDays(90)), now);
     }
 
-    /// A server that answers anything with a text and hangs up.
+    /// Starts a server that sends a fixed response and closes the connection.
     private static ServerSocket plain(String answer) throws Exception {
         var listener = new ServerSocket(0, 50, InetAddress.ofLiteral(HOST));
         Callable<Void> serving =

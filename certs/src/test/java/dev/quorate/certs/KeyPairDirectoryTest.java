@@ -44,7 +44,7 @@ class KeyPairDirectoryTest {
     }
 
     @Test
-    void onlyTheOwnerCanReachAKey() throws Exception {
+    void onlyOwnerCanAccessKey() throws Exception {
         assertThat(mode(files.keyFile())).isEqualTo("rw-------");
         var below = parent.toRealPath().relativize(files.keyFile().toRealPath());
         for (int depth = 1; depth < below.getNameCount(); depth++) {
@@ -55,7 +55,7 @@ class KeyPairDirectoryTest {
     }
 
     @Test
-    void thePathsStayWhenThePairIsReplaced() throws Exception {
+    void pathsAreStableAcrossRenewal() throws Exception {
         var before = List.of(files.certificateFile(), files.keyFile(), files.trustedFile());
         var renewed = Samples.identity("m1");
 
@@ -68,7 +68,7 @@ class KeyPairDirectoryTest {
     }
 
     @Test
-    void keepsOneGenerationForThoseWhoAreJustReadingIt() throws Exception {
+    void keepsPreviousGenerationForConcurrentReaders() throws Exception {
         for (int i = 0; i < 4; i++) {
             files.write(Samples.identity("m1"));
         }
@@ -77,20 +77,20 @@ class KeyPairDirectoryTest {
     }
 
     @Test
-    void cleansUpAfterAnInterruptedWriteAndLeavesAllElse() throws Exception {
+    void deletesLeftoversOfInterruptedWriteButKeepsOtherFiles() throws Exception {
         Files.createDirectory(files.directory().resolve("000777"));
         Files.writeString(files.directory().resolve("000777/key.pem"), "half");
         Files.createSymbolicLink(files.directory().resolve("current.next"), Path.of("000777"));
-        Files.writeString(files.directory().resolve("notes.txt"), "a person's");
+        Files.writeString(files.directory().resolve("notes.txt"), "user notes");
 
         files.write(Samples.identity("m1"));
 
         assertThat(names()).containsExactly("000001", "000778", "current", "notes.txt");
     }
 
-    /// As `scp -r` and `zip -r` leave it.
+    /// `scp -r` and `zip -r` dereference links.
     @Test
-    void renewsAPairThatWasCopiedWithAllThatItsLinkLedTo() throws Exception {
+    void renewsPairCopiedWithLinkDereferenced() throws Exception {
         var current = files.directory().resolve("current");
         Files.delete(current);
         Files.createDirectory(current);
@@ -109,7 +109,7 @@ class KeyPairDirectoryTest {
     }
 
     @Test
-    void neverReadsAMixWhileThePairIsReplaced() throws Exception {
+    void neverMixesGenerationsDuringConcurrentWrites() throws Exception {
         var candidates = List.of(identity, Samples.identity("m1"), Samples.identity("m1"));
         int rounds = 60;
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -133,23 +133,23 @@ class KeyPairDirectoryTest {
     }
 
     @Test
-    void saysThatThereIsNoPair() throws Exception {
-        var nothing = new KeyPairDirectory(parent.resolve("nobody"));
+    void reportsMissingPair() throws Exception {
+        var nothing = new KeyPairDirectory(parent.resolve("missing"));
 
         expect(nothing, ErrorCode.CERT_FILE_MISSING, "current", Failure.NOT_FOUND);
         assertThat(Files.exists(nothing.directory())).isFalse();
     }
 
     @Test
-    void saysThatTheLinkLeadsNowhere() throws Exception {
+    void reportsDanglingLink() throws Exception {
         Files.delete(files.directory().resolve("current"));
         Files.createSymbolicLink(files.directory().resolve("current"), Path.of("000099"));
 
-        expect(ErrorCode.CERT_FILE_MISSING, "does not lead to a directory");
+        expect(ErrorCode.CERT_FILE_MISSING, "does not point to a directory");
     }
 
     @Test
-    void saysWhichFileIsMissing() throws Exception {
+    void reportsMissingFile() throws Exception {
         for (var file : List.of(files.certificateFile(), files.keyFile(), files.trustedFile())) {
             files.write(identity);
             Files.delete(file);
@@ -158,32 +158,32 @@ class KeyPairDirectoryTest {
     }
 
     @Test
-    void saysThatAFileIsEmpty() throws Exception {
+    void reportsEmptyFile() throws Exception {
         Files.write(files.keyFile(), new byte[0]);
         expect(ErrorCode.CERT_FILE_EMPTY, "key.pem is empty");
     }
 
     @Test
-    void saysThatAFileIsBinary() throws Exception {
+    void reportsBinaryFile() throws Exception {
         Files.write(files.certificateFile(), identity.certificate().getEncoded());
         expect(ErrorCode.CERT_FILE_DER, "cert.pem is binary");
     }
 
     @Test
-    void saysThatAFileIsADirectory() throws Exception {
+    void reportsDirectoryInPlaceOfFile() throws Exception {
         Files.delete(files.certificateFile());
         Files.createDirectory(files.certificateFile());
         expect(ErrorCode.CERT_FILE_NOT_REGULAR, "cert.pem is not a regular file");
     }
 
     @Test
-    void saysThatAFileIsTooLarge() throws Exception {
+    void reportsOversizedFile() throws Exception {
         Files.write(files.certificateFile(), new byte[(1 << 20) + 1]);
         expect(ErrorCode.CERT_FILE_TOO_LARGE, "1048577 bytes");
     }
 
     @Test
-    void saysThatAKeyIsEncryptedInEitherForm() throws Exception {
+    void reportsEncryptedKeyInBothFormats() throws Exception {
         Files.writeString(files.keyFile(), block("ENCRYPTED PRIVATE KEY", "AAAA"));
         expect(ErrorCode.KEY_ENCRYPTED, "key.pem is encrypted");
 
@@ -196,29 +196,29 @@ class KeyPairDirectoryTest {
     }
 
     @Test
-    void saysThatAKeyIsNotPkcs8() throws Exception {
+    void reportsNonPkcs8Key() throws Exception {
         Files.writeString(files.keyFile(), block("RSA PRIVATE KEY", "AAAA"));
         expect(ErrorCode.KEY_FORMAT, "RSA PRIVATE KEY");
     }
 
     @Test
-    void saysThatAKeyIsDamaged() throws Exception {
+    void reportsCorruptKey() throws Exception {
         Files.writeString(files.keyFile(), block("PRIVATE KEY", "AAAA"));
-        expect(ErrorCode.KEY_FORMAT, "damaged");
+        expect(ErrorCode.KEY_FORMAT, "corrupt");
 
         Files.writeString(files.keyFile(), block("PRIVATE KEY", "A?"));
         expect(ErrorCode.CERT_FILE_DAMAGED, "not base64");
     }
 
     @Test
-    void saysThatAFileHoldsTwoKeys() throws Exception {
+    void reportsMultipleKeys() throws Exception {
         var pem = Pem.encode(identity.key());
         Files.writeString(files.keyFile(), pem + pem);
         expect(ErrorCode.KEY_FILE_SEVERAL, "2 private keys");
     }
 
     @Test
-    void saysThatOthersCanReadTheKey() throws Exception {
+    void reportsKeyAccessibleToOtherUsers() throws Exception {
         for (var mode : List.of("rw-r--r--", "rw-r-----", "rw-----w-")) {
             Files.setPosixFilePermissions(files.keyFile(), PosixFilePermissions.fromString(mode));
             expect(files, ErrorCode.KEY_FILE_MODE, mode, Failure.REFUSED);
@@ -229,7 +229,7 @@ class KeyPairDirectoryTest {
     }
 
     @Test
-    void saysThatTheKeyBelongsToAnotherCertificate() throws Exception {
+    void reportsKeyMismatch() throws Exception {
         Files.writeString(files.keyFile(), Pem.encode(Samples.identity("m2").key()));
         expect(files, ErrorCode.KEY_MISMATCH, "CN=m1", Failure.WRONG_KEY);
 
@@ -242,34 +242,34 @@ class KeyPairDirectoryTest {
     }
 
     @Test
-    void saysThatTheChainIsInTheWrongOrder() throws Exception {
+    void reportsWrongChainOrder() throws Exception {
         var backwards = List.of(identity.trusted().getFirst(), identity.certificate());
         Files.writeString(files.certificateFile(), Pem.encode(backwards));
         expect(ErrorCode.CERT_CHAIN_ORDER, "wrong order");
     }
 
     @Test
-    void saysThatAKeyLiesOpenInTheCertificateFile() throws Exception {
+    void reportsPrivateKeyInCertificateFile() throws Exception {
         Files.writeString(
                 files.certificateFile(), Pem.encode(identity.chain()) + Pem.encode(identity.key()));
         expect(files, ErrorCode.CERT_FILE_HOLDS_KEY, "private key", Failure.REFUSED);
     }
 
     @Test
-    void saysThatACertificateIsDamagedOrCutOff() throws Exception {
+    void reportsCorruptOrTruncatedCertificate() throws Exception {
         var pem = Pem.encode(identity.chain());
         Files.writeString(files.certificateFile(), pem.substring(0, pem.length() / 2));
-        expect(ErrorCode.CERT_FILE_NOT_PEM, "no whole 'CERTIFICATE' block");
+        expect(ErrorCode.CERT_FILE_NOT_PEM, "no complete 'CERTIFICATE' block");
 
         Files.writeString(files.certificateFile(), block("CERTIFICATE", "MIIB"));
-        expect(ErrorCode.CERT_FILE_DAMAGED, "damaged certificate");
+        expect(ErrorCode.CERT_FILE_DAMAGED, "corrupt certificate");
 
         Files.writeString(files.certificateFile(), "\uFEFF" + pem);
-        expect(ErrorCode.CERT_FILE_NOT_PEM, "no whole 'CERTIFICATE' block");
+        expect(ErrorCode.CERT_FILE_NOT_PEM, "no complete 'CERTIFICATE' block");
     }
 
     @Test
-    void acceptsOtherLineEndsAndTextAroundTheBlocks() throws Exception {
+    void acceptsCrlfAndTextAroundBlocks() throws Exception {
         var pem = Pem.encode(identity.chain()).replace("\n", "\r\n");
         Files.writeString(files.certificateFile(), "subject: m1\r\n" + pem + "the end\r\n");
 

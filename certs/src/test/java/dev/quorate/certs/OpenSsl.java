@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The `openssl` command, as a second opinion; tests that want it are skipped without it.
+/// Runs `openssl` as an independent check. Tests that use it are skipped if it is not installed.
 final class OpenSsl {
     private OpenSsl() {}
 
@@ -18,10 +18,10 @@ final class OpenSsl {
         } catch (IOException e) {
             found = false;
         }
-        assumeTrue(found, "openssl is not on PATH: its opinion is left out");
+        assumeTrue(found, "openssl is not on PATH");
     }
 
-    /// Both outputs of a call, followed by a line with its exit code.
+    /// Returns stdout and stderr, followed by a line with the exit code.
     static String run(Object... arguments) throws IOException, InterruptedException {
         var process = start(List.of(arguments).stream().map(Object::toString).toList());
         var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

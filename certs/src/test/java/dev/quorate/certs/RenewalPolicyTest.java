@@ -17,7 +17,7 @@ class RenewalPolicyTest {
     private static final Instant FAR = ISSUED.plus(Duration.ofDays(3650));
 
     @Test
-    void isDueOnceLessThanAThirdOfItsLifeIsLeft() {
+    void isDueWhenLessThanAThirdOfLifetimeRemains() {
         var life = Duration.ofDays(90);
         var limit = ISSUED.plus(Duration.ofDays(60));
 
@@ -28,7 +28,7 @@ class RenewalPolicyTest {
     }
 
     @Test
-    void aLeafThatLivesForMinutesIsNotBornDue() {
+    void shortLivedLeafIsNotDueImmediately() {
         var life = Duration.ofMinutes(6);
 
         assertThat(verdict(life, FAR, ISSUED)).isEqualTo(FRESH);
@@ -37,7 +37,7 @@ class RenewalPolicyTest {
     }
 
     @Test
-    void aLeafOfAnotherToolThatLivedLessThanAnHourInAllIsJudgedByItsWholeLife() {
+    void externalLeafValidForUnderAnHourUsesItsFullLifetime() {
         var end = ISSUED.plus(Duration.ofMinutes(30));
 
         assertThat(RenewalPolicy.judge(ISSUED, end, FAR, ISSUED.plus(Duration.ofMinutes(19))))
@@ -46,9 +46,9 @@ class RenewalPolicyTest {
                 .isEqualTo(DUE);
     }
 
-    /// Somebody has set the clock, and all were renewed.
+    /// This happens when certificates were renewed while the clock was wrong.
     @Test
-    void isDueWhileItIsNotValidYet() {
+    void isDueWhileNotYetValid() {
         var life = Duration.ofDays(90);
 
         assertThat(verdict(life, FAR, ISSUED.minus(Duration.ofDays(70)))).isEqualTo(DUE);
@@ -56,7 +56,7 @@ class RenewalPolicyTest {
     }
 
     @Test
-    void renewingIsNoRemedyWhenTheCaEndsWithTheLeaf() {
+    void isLimitedByCaWhenBothExpireTogether() {
         var life = Duration.ofDays(90);
         var end = ISSUED.plus(life);
 

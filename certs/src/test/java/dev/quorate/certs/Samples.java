@@ -6,7 +6,7 @@ import java.util.List;
 
 /// Certificates for tests.
 final class Samples {
-    /// An hour of the past that has no fraction of a second, so that it survives in a certificate.
+    /// A fixed time in whole seconds, which is the precision of certificates.
     static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
     static final List<AlternativeName> LOOPBACK =

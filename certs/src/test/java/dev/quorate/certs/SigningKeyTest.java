@@ -26,7 +26,7 @@ class SigningKeyTest {
     private final SigningKey key = SigningKey.create();
 
     @Test
-    void verifiesWhatItSignedAndNothingElse() {
+    void verifiesOnlyItsOwnSignatures() {
         var signature = key.sign(CONTENT);
 
         var verifier = VerifyingKey.parse(key.verifyingKey().toBase64());
@@ -42,7 +42,7 @@ class SigningKeyTest {
     }
 
     @Test
-    void survivesSavingWithAKeyFileThatIsOnlyForItsOwner() throws Exception {
+    void roundTripsThroughOwnerOnlyFile() throws Exception {
         var file = directory.resolve("signer/key.pem");
 
         key.save(file);
@@ -65,7 +65,7 @@ class SigningKeyTest {
     }
 
     @Test
-    void computesThePublicHalfOfThePublishedExample() throws Exception {
+    void derivesPublicKeyOfRfc8032TestVector() throws Exception {
         // RFC 8032 section 7.1, test 2; the PKCS#8 header is that of RFC 8410 section 7.
         var seed = "4ccd089b28ff96da9db6c346ec114e0f5b8a319f35aba624da8cf6ed4fb8a6fb";
         var point = "3d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec4968cc0cd55f12af4660c";
@@ -87,7 +87,7 @@ class SigningKeyTest {
     }
 
     @Test
-    void theFingerprintIsTheDigestOfTheEncodedKey() throws Exception {
+    void fingerprintIsDigestOfEncodedKey() throws Exception {
         var digest = MessageDigest.getInstance("SHA-256").digest(key.verifyingKey().encoded());
 
         assertThat(key.verifyingKey().fingerprint())
@@ -119,7 +119,7 @@ class SigningKeyTest {
     }
 
     @Test
-    void refusesAKeyOfAnotherKind() throws Exception {
+    void rejectsOtherKeyTypes() throws Exception {
         new KeyPairDirectory(directory).write(Samples.identity("m1"));
         var file = directory.resolve("current/key.pem");
 
@@ -129,13 +129,13 @@ class SigningKeyTest {
     }
 
     @Test
-    void refusesTextThatIsNoKey() {
+    void rejectsInvalidEncodedKey() {
         assertThatIllegalArgumentException().isThrownBy(() -> VerifyingKey.parse("AAAA"));
         assertThatIllegalArgumentException().isThrownBy(() -> VerifyingKey.parse("not base64!"));
     }
 
     @Test
-    void showsOnlyTheFingerprintAsText() {
+    void toStringShowsOnlyFingerprint() {
         assertThat(key.toString())
                 .contains(key.verifyingKey().fingerprint())
                 .contains("redacted")

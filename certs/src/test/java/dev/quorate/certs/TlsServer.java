@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 import javax.net.ssl.SSLSocket;
 
-/// A TLS server that demands a client certificate and asks for its own identity anew in each
-/// handshake, as etcd does.
+/// A TLS server that requires a client certificate and reloads its credentials for each handshake,
+/// as etcd does.
 final class TlsServer implements AutoCloseable {
     private final ServerSocket listener;
     private final IdentitySource source;
@@ -41,7 +41,7 @@ final class TlsServer implements AutoCloseable {
         return listener.getLocalPort();
     }
 
-    /// How often the identity could not be read.
+    /// Returns the number of times that the credentials could not be read.
     int sourceFailures() {
         return sourceFailures.get();
     }

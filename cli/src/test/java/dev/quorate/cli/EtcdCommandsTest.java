@@ -34,7 +34,7 @@ public class EtcdCommandsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "v3.6.14, 'without the v, as 3.6.14'",
+        "v3.6.14, 'remove the v and use 3.6.14'",
         "3.5, 'all three numbers, for example 3.5.'",
         "latest, 'three numbers, for example 3.6.'",
         "3.6.14-rc.1, 'only released versions'",

@@ -23,8 +23,9 @@ class UnknownFlagIT {
     @ParameterizedTest
     @CsvSource({
         "3.4.23, snapshot-cuont, did you mean snapshot-count?",
-        "3.6.16, enable-v2, its --help lists the flags",
-        "3.7.3, experimental-compact-hash-check-time, 3.7.3 calls it compact-hash-check-time",
+        "3.6.16, enable-v2, check the --help of etcd",
+        "3.7.3, experimental-compact-hash-check-time, in etcd 3.7.3 the flag is named"
+                + " compact-hash-check-time",
     })
     void isRefusedWithItsPlaceBeforeAnythingIsCreated(String version, String flag, String remedy)
             throws IOException {

@@ -9,14 +9,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// What a person wants a cluster to be. Read from and written to `cluster.yaml`.
+/// The desired state of a cluster, stored in `cluster.yaml`.
 ///
-/// @param name lower-case letters, digits and inner hyphens, at most 63 characters
-/// @param version the etcd to run
-/// @param members the number of voters wanted: 1, 3, 5 or 7; an even number only by way of the
-///   commands that add or remove a single member
-/// @param hosts members take the first that fit; the rest are spares
-/// @param drills when a restore is tried out; empty when that is left to persons
+/// @param name lowercase letters, digits and inner hyphens, at most 63 characters
+/// @param members the desired number of voters: 1, 3, 5 or 7; even only after a command added or
+///   removed a single member
+/// @param hosts members are placed on the first suitable hosts; the rest are spares
+/// @param drills the schedule of restore drills; empty if none are scheduled
 public record ClusterSpec(
         String name,
         EtcdVersion version,
@@ -33,7 +32,7 @@ public record ClusterSpec(
     }
 
     /// @param quotaBytes etcd's `--quota-backend-bytes`
-    /// @param flags further flags of etcd by name without dashes, as the specification gives them
+    /// @param flags additional etcd flags, by name without leading dashes
     public record EtcdSettings(long quotaBytes, Map<String, String> flags) {
         public EtcdSettings {
             flags = Map.copyOf(flags);
@@ -42,22 +41,21 @@ public record ClusterSpec(
 
     public record TlsSettings(Duration leafValidity, Duration caValidity) {}
 
-    /// What the daemon may replace by itself.
+    /// Settings for automatic member replacement by the daemon.
     ///
-    /// @param automatic whether it replaces members at all
-    /// @param dataLost how long the data of a member on a reachable host has to be gone or damaged
-    /// @param hostLost how long a host has to be out of reach
-    /// @param perDayMax how many members it replaces within 24 hours at most
+    /// @param dataLost the grace period for missing or corrupt data on a reachable host
+    /// @param hostLost the grace period for an unreachable host
+    /// @param perDayMax the maximum number of replacements in 24 hours
     public record ReplacementSettings(
             boolean automatic, Duration dataLost, Duration hostLost, int perDayMax) {}
 
-    /// @param store where backups go; empty means the directory `store` of the manager's home
-    /// @param recipients of age, for whom backups are encrypted; with none they are not
-    /// @param escrow recipients of age who can bring back the manager itself: its keys and records
-    ///   are stored for them with each backup; with none they are not
-    /// @param snapshots when the daemon takes one; empty when it takes none by the clock
-    /// @param archive how the daemon archives every change; empty when it does not
-    /// @param verification when the daemon looks at what is stored again; empty when it does not
+    /// @param store the backup store; empty for `store` in the state directory
+    /// @param recipients age public keys to encrypt backups for; empty disables encryption
+    /// @param escrow age public keys for the escrow copy of Quorate's own keys and records, which
+    ///   is stored with each backup; empty disables escrow
+    /// @param snapshots the snapshot schedule, if any
+    /// @param archive continuous archiving, if enabled
+    /// @param verification scheduled verification of stored backups, if enabled
     public record BackupSettings(
             Optional<StoreAddress> store,
             List<String> recipients,
@@ -71,7 +69,7 @@ public record ClusterSpec(
             escrow = List.copyOf(escrow);
         }
 
-        /// One whose manager's keys are stored for nobody.
+        /// Creates settings without escrow.
         public BackupSettings(
                 Optional<StoreAddress> store,
                 List<String> recipients,
@@ -83,33 +81,32 @@ public record ClusterSpec(
         }
     }
 
-    /// When a segment of the archive is sealed and brought into the store: whichever comes first.
+    /// Limits that close and upload an archive segment, whichever is reached first.
     ///
-    /// @param flushEvery how long a change waits at most
-    /// @param flushBytes how large a segment grows at most, before it is compressed
+    /// @param flushEvery the longest time that a change waits
+    /// @param flushBytes the maximum segment size before compression
     public record FlushSettings(Duration flushEvery, long flushBytes) {}
 
-    /// @param keep how many of the newest verified backups stay at least; 1 or more
-    /// @param window how long a backup stays whatever their number, and how far back each revision
-    ///   can be brought back
-    /// @param daily for so many days on the newest of each day stays; 0 for none
-    /// @param weekly for so many weeks on the newest of each week stays; 0 for none
+    /// @param keep the minimum number of newest verified backups to retain; at least 1
+    /// @param window the recovery window; every backup within it is retained
+    /// @param daily the number of days to retain the newest backup of each day; 0 for none
+    /// @param weekly the number of weeks to retain the newest backup of each week; 0 for none
     public record RetentionSettings(int keep, Duration window, int daily, int weekly) {}
 
-    /// @param sharePercent how much of what is stored is looked at each time: 1 to 100, in turn
+    /// @param sharePercent the percentage of stored data to verify per run, round-robin; 1 to 100
     public record VerificationSettings(CronSchedule timetable, int sharePercent) {}
 
-    /// What a person wants to be sure of; missing one is a reason to raise an alarm.
+    /// Recovery objectives. A missed objective raises an alert.
     ///
-    /// @param rpo how much of the newest history may be lost with the cluster, as time
-    /// @param rto how long bringing the cluster back may take
+    /// @param rpo the maximum acceptable data loss, as a duration
+    /// @param rto the maximum acceptable restore time
     public record ObjectiveSettings(Optional<Duration> rpo, Optional<Duration> rto) {
         public static final ObjectiveSettings NONE =
                 new ObjectiveSettings(Optional.empty(), Optional.empty());
     }
 
-    /// How many members a cluster has that takes the place of this one: none is created with an
-    /// even number, and one fewer can lose as many.
+    /// Returns the size of a cluster that replaces this one. An even size is rounded down, which
+    /// tolerates the same number of failures.
     public int membersAnew() {
         return (members - 1) | 1;
     }
@@ -118,7 +115,6 @@ public record ClusterSpec(
         return with(wanted, hosts);
     }
 
-    /// The same on another etcd.
     public ClusterSpec withVersion(EtcdVersion wanted) {
         return new ClusterSpec(
                 name, wanted, members, hosts, etcd, tls, replacement, backup, objectives, drills);
@@ -128,12 +124,11 @@ public record ClusterSpec(
         return with(members, wanted);
     }
 
-    /// The same with these flags of etcd, and no others.
+    /// Returns a copy with exactly these etcd flags.
     public ClusterSpec withFlags(Map<String, String> wanted) {
         return with(new EtcdSettings(etcd.quotaBytes(), wanted));
     }
 
-    /// The same with databases that may grow so large.
     public ClusterSpec withQuota(long bytes) {
         return with(new EtcdSettings(bytes, etcd.flags()));
     }
@@ -152,9 +147,10 @@ public record ClusterSpec(
                 drills);
     }
 
-    /// The same with backups that only these can read; with nobody, everyone can.
+    /// Returns a copy that encrypts backups for these recipients; an empty list disables
+    /// encryption.
     public ClusterSpec withRecipients(List<String> wanted) {
-        var sealed =
+        var updated =
                 new BackupSettings(
                         backup.store(),
                         wanted,
@@ -163,12 +159,11 @@ public record ClusterSpec(
                         backup.archive(),
                         backup.retention(),
                         backup.verification());
-        return with(members, hosts, sealed);
+        return with(members, hosts, updated);
     }
 
-    /// The same with backups in this place.
     public ClusterSpec withStore(StoreAddress wanted) {
-        var elsewhere =
+        var updated =
                 new BackupSettings(
                         Optional.of(wanted),
                         backup.recipients(),
@@ -177,7 +172,7 @@ public record ClusterSpec(
                         backup.archive(),
                         backup.retention(),
                         backup.verification());
-        return with(members, hosts, elsewhere);
+        return with(members, hosts, updated);
     }
 
     private ClusterSpec with(int wantedMembers, List<HostSpec> wantedHosts) {
@@ -199,7 +194,7 @@ public record ClusterSpec(
                 drills);
     }
 
-    /// The host that the member list knows by this peer URL.
+    /// Returns the host with this peer URL.
     public Optional<HostSpec> hostAt(String peerUrl) {
         return hosts.stream().filter(host -> host.peerUrl().equals(peerUrl)).findFirst();
     }

@@ -2,15 +2,14 @@ package dev.quorate.manager.spec;
 
 import java.nio.file.Path;
 
-/// A place where a member can run.
+/// A host on which one member can run.
 ///
 /// @param name unique within the cluster; letters, digits and hyphens
-/// @param address the IP address, or `localhost`, under which peers and clients reach it
-/// @param zone failure domain; empty when unknown
-/// @param local whether its processes run on this machine
-/// @param clientPort 1 to 65535
-/// @param peerPort 1 to 65535, other than `clientPort`
-/// @param dataDir absolute; etcd's data directory of the member on this host
+/// @param address the IP address, or `localhost`, that peers and clients connect to
+/// @param zone the failure domain; empty if unknown
+/// @param local true if the member runs on this machine
+/// @param peerPort must differ from `clientPort`
+/// @param dataDir the absolute path of etcd's data directory
 public record HostSpec(
         String name,
         String address,
@@ -19,7 +18,7 @@ public record HostSpec(
         int clientPort,
         int peerPort,
         Path dataDir) {
-    /// What peers and the member list call this host.
+    /// Returns the URL that identifies this host in etcd's member list.
     public String peerUrl() {
         return "https://" + bracketed() + ":" + peerPort;
     }
@@ -28,7 +27,7 @@ public record HostSpec(
         return "https://" + bracketed() + ":" + clientPort;
     }
 
-    /// Whether both would listen on one port of the same address.
+    /// Returns true if both hosts would listen on the same address and port.
     public boolean sharesPort(HostSpec other) {
         return address.equals(other.address)
                 && (listensOn(other.clientPort) || listensOn(other.peerPort));

@@ -1,4 +1,4 @@
-/// What a person wants: a cluster's specification, and its YAML.
+/// The cluster spec, which describes the desired state of a cluster.
 @NullMarked
 package dev.quorate.manager.spec;
 

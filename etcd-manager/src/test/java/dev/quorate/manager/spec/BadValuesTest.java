@@ -11,11 +11,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Each bad value is refused with all its problems, their places and remedies: `bad-values.txt`
-/// tells how.
+/// Checks that each case in `bad-values.txt` is rejected with exactly the listed problems.
 class BadValuesTest {
-    /// @param edited the good specification after the edit
-    /// @param expected all problems
+    /// @param edited the valid spec with the case's edit applied
+    /// @param expected all expected problems
     record BadValue(String title, SpecText edited, List<String> expected) {
         static BadValue of(String block) {
             var lines = block.strip().lines().toList();
@@ -41,7 +40,7 @@ class BadValuesTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("badValues")
-    void isRefusedWithAllProblemsAndTheirPlaces(BadValue bad) {
+    void reportsAllProblemsWithPositions(BadValue bad) {
         assertThat(bad.edited().problems()).isNotEmpty().isEqualTo(bad.expected());
     }
 }

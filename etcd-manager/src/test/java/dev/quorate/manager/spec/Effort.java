@@ -8,14 +8,14 @@ import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.function.Supplier;
 
-/// What a call costs this thread. Unlike the time on the clock, it does not depend on what else the
-/// machine does. Only the memory is bounded: how fast a processor is differs from one to the next.
+/// Measures the CPU time and allocations of a call on this thread, which do not depend on machine
+/// load. Only allocations are bounded, because CPU speed varies between machines.
 public record Effort(Duration processorTime, long allocatedBytes) {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     private static final long ALLOCATED_BYTES_MAX = 256L << 20;
 
-    /// Nearly all calls take less, and hundreds of lines would hide the others.
-    private static final Duration TOLD_FROM = Duration.ofMillis(100);
+    /// Only slower calls are logged, to keep the output short.
+    private static final Duration LOG_THRESHOLD = Duration.ofMillis(100);
 
     public static <T> T small(Supplier<T> call) {
         var id = Thread.currentThread().threadId();
@@ -28,10 +28,9 @@ public record Effort(Duration processorTime, long allocatedBytes) {
                 new Effort(
                         Duration.ofNanos(THREADS.getCurrentThreadCpuTime() - timeBefore),
                         THREADS.getThreadAllocatedBytes(id) - bytesBefore);
-        if (effort.processorTime().compareTo(TOLD_FROM) >= 0) {
+        if (effort.processorTime().compareTo(LOG_THRESHOLD) >= 0) {
             System.out.printf(
-                    "a specification took %d ms of processor time%n",
-                    effort.processorTime().toMillis());
+                    "reading a spec took %d ms of CPU time%n", effort.processorTime().toMillis());
         }
         assertThat(effort.allocatedBytes()).isLessThan(ALLOCATED_BYTES_MAX);
         return result;

@@ -17,8 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// The schema for editors and the reader must not disagree about keys and types. What the reader
-/// checks beyond them, the schema need not know.
+/// Checks that the JSON schema and the reader agree on keys and types. The reader may check more.
 class SchemaTest {
     private static final Schema SCHEMA =
             SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_2020_12)
@@ -59,7 +58,8 @@ class SchemaTest {
         }
     }
 
-    /// Each line of a complete specification left out, its key misspelt, its value of another type.
+    /// Returns variants of a complete spec, each with one line omitted, one key misspelled or one
+    /// value of the wrong type.
     static Stream<Change> structuralChanges() {
         var changes = new ArrayList<Change>();
         var lines = COMPLETE.lines().toList();
@@ -67,18 +67,19 @@ class SchemaTest {
             var line = lines.get(i);
             var key = line.substring(0, line.indexOf(':'));
             var hasValue = !line.endsWith(":");
-            changes.add(change("other key", lines, i, key + "x" + line.substring(key.length())));
+            changes.add(
+                    change("misspelled key", lines, i, key + "x" + line.substring(key.length())));
             changes.add(change("list", lines, i, key + ": [[]]", hasValue));
             changes.add(change("mapping", lines, i, key + ": {x: {}}", hasValue));
-            changes.add(change("nothing", lines, i, key + ":", hasValue));
-            changes.add(change("left out", lines, i, "", hasValue && !line.contains("- ")));
+            changes.add(change("no value", lines, i, key + ":", hasValue));
+            changes.add(change("omitted", lines, i, "", hasValue && !line.contains("- ")));
         }
         return changes.stream().filter(change -> !change.text().isEmpty());
     }
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("structuralChanges")
-    void agreesWithTheReaderAboutKeysAndTypes(Change change) {
+    void agreesWithReaderOnKeysAndTypes(Change change) {
         var reader = new SpecText(change.text()).problems();
 
         assertThat(SCHEMA.validate(change.text(), InputFormat.YAML).isEmpty())
@@ -87,7 +88,7 @@ class SchemaTest {
     }
 
     @Test
-    void takesWhatTheReaderTakes() {
+    void acceptsValidSpecs() {
         assertThat(SCHEMA.validate(COMPLETE, InputFormat.YAML)).isEmpty();
         assertThat(new SpecText(COMPLETE).problems()).isEmpty();
         assertThat(SCHEMA.validate(SpecText.good().text(), InputFormat.YAML)).isEmpty();

@@ -20,7 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// Reads `spec.backup`.
+/// Decodes `spec.backup`.
 public final class BackupDecoder {
     public static final RetentionSettings RETENTION_DEFAULT =
             new RetentionSettings(7, Duration.ofDays(14), 30, 12);
@@ -28,15 +28,15 @@ public final class BackupDecoder {
             new FlushSettings(Duration.ofSeconds(5), 4L << 20);
 
     private static final String STORE_REMEDY =
-            "write file:///srv/backups or s3://bucket/prefix, or leave it out";
+            "use file:///srv/backups or s3://bucket/prefix, or omit the field";
     private static final String RECIPIENTS_REMEDY =
-            "list public keys as age-keygen prints them, for example [age1...]";
-    private static final String KEEP_REMEDY = "write 1 to 10000, for example 7";
-    private static final String WINDOW_REMEDY = "write 1h to 100y, for example 14d";
-    private static final String DAILY_REMEDY = "write 0 to 3660, for example 30";
-    private static final String WEEKLY_REMEDY = "write 0 to 520, for example 12";
-    private static final String FLUSH_EVERY_REMEDY = "write 1s to 1h, for example 5s";
-    private static final String FLUSH_BYTES_REMEDY = "write 64KiB to 256MiB, for example 4MiB";
+            "list public keys from age-keygen, for example [age1...]";
+    private static final String KEEP_REMEDY = "use 1 to 10000, for example 7";
+    private static final String WINDOW_REMEDY = "use 1h to 100y, for example 14d";
+    private static final String DAILY_REMEDY = "use 0 to 3660, for example 30";
+    private static final String WEEKLY_REMEDY = "use 0 to 520, for example 12";
+    private static final String FLUSH_EVERY_REMEDY = "use 1s to 1h, for example 5s";
+    private static final String FLUSH_BYTES_REMEDY = "use 64KiB to 256MiB, for example 4MiB";
     private static final IntegerText KEEP = new IntegerText(1, 10_000);
     private static final IntegerText DAILY = new IntegerText(0, 3_660);
     private static final IntegerText WEEKLY = new IntegerText(0, 520);
@@ -96,7 +96,7 @@ public final class BackupDecoder {
                 backup.optional("store", value -> StoreAddress.parse(value.text()), STORE_REMEDY);
         if (address.isEmpty()) {
             if (options.isPresent() && !backup.has("store")) {
-                backup.refuse("store", "is missing beside s3", "write s3://bucket/prefix");
+                backup.refuse("store", "is required when s3 is set", "use s3://bucket/prefix");
             }
             return address;
         }
@@ -114,8 +114,8 @@ public final class BackupDecoder {
     private static void refuseOptions(Section backup) {
         backup.refuse(
                 "s3",
-                "says how to reach a bucket, but the store is a directory",
-                "remove s3, or write store: s3://bucket/prefix");
+                "is set, but the store is a directory",
+                "remove s3, or set store: s3://bucket/prefix");
     }
 
     private static StoreAddress.Options options(Section s3) {
@@ -123,13 +123,13 @@ public final class BackupDecoder {
                 s3.optional(
                         "endpoint",
                         value -> StoreAddressParser.endpoint(value.text()),
-                        "write scheme, host and port, for example https://s3.example.com:9000"),
+                        "use a scheme, host and port, for example https://s3.example.com:9000"),
                 s3.optional(
                         "region",
                         BackupDecoder::region,
-                        "write it as the store calls it, for example eu-central-1"),
-                s3.optional("pathStyle", Scalar::truth, "write true or false").orElse(false),
-                s3.optional("caFile", BackupDecoder::caFile, "name a PEM file"));
+                        "use a region name, for example eu-central-1"),
+                s3.optional("pathStyle", Scalar::truth, "use true or false").orElse(false),
+                s3.optional("caFile", BackupDecoder::caFile, "use the path of a PEM file"));
     }
 
     private static String region(Scalar value) {
@@ -143,7 +143,7 @@ public final class BackupDecoder {
         if (!file.isAbsolute()) {
             throw new InvalidValueException(
                     Excerpt.of(value.text()) + " is not an absolute path",
-                    "write the whole path, for example /etc/ssl/store-ca.pem");
+                    "use an absolute path, for example /etc/ssl/store-ca.pem");
         }
         return file;
     }

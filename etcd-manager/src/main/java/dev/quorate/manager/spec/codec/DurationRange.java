@@ -7,7 +7,7 @@ import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
 
 import java.time.Duration;
 
-/// Reads a length of time that lies between two others, both included.
+/// Parses a duration within inclusive bounds.
 record DurationRange(DurationText min, DurationText max) implements Field.Rule<Duration> {
     @Override
     public Duration read(Scalar value) {

@@ -8,14 +8,14 @@ import dev.quorate.manager.spec.yaml.Section;
 import java.util.Map;
 import java.util.Optional;
 
-/// Reads `spec.etcd`: what holds for every member.
+/// Decodes `spec.etcd`, the settings that all members share.
 public final class EtcdDecoder {
-    /// The largest quota that etcd itself advises; its own default of 2 GiB stops writes early.
+    /// The largest quota that etcd recommends. Its default of 2 GiB blocks writes too early.
     public static final ByteSize QUOTA_DEFAULT = ByteSize.parse("8GiB");
 
     private static final SizeRange QUOTA =
             new SizeRange(ByteSize.parse("16MiB"), ByteSize.parse("100GiB"));
-    private static final String QUOTA_REMEDY = "write 16MiB to 100GiB, for example 8GiB";
+    private static final String QUOTA_REMEDY = "use 16MiB to 100GiB, for example 8GiB";
 
     private final Optional<Section> section;
 
@@ -27,7 +27,7 @@ public final class EtcdDecoder {
         return section.map(HostDefaults::read).orElse(HostDefaults.NONE);
     }
 
-    /// @param known the flags that etcd has; empty when that is not to be checked
+    /// @param known the flags that etcd supports; empty to skip that check
     EtcdSettings settings(Optional<FlagNames> known) {
         var quota = section.flatMap(etcd -> etcd.optional("quota", QUOTA, QUOTA_REMEDY));
         var flags =

@@ -9,16 +9,17 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/// Reads `spec.etcd.flags`.
+/// Decodes `spec.etcd.flags`.
 final class FlagsDecoder {
-    /// No version of etcd has more.
+    /// More than any etcd version has.
     private static final int FLAGS_MAX = 200;
 
     private static final String REMEDY =
-            "write names without dashes, each with one value, for example snapshot-count: 10000";
-    private static final String INTERVAL_REMEDY = "write milliseconds, for example 100ms";
+            "use flag names without leading dashes and one value each, for example snapshot-count:"
+                    + " 10000";
+    private static final String INTERVAL_REMEDY = "use milliseconds, for example 100ms";
     private static final String TIMING_REMEDY =
-            "make election-timeout about 10 times heartbeat-interval, for example 100ms and 1s";
+            "set election-timeout to about 10 times heartbeat-interval, for example 1s and 100ms";
 
     private final Map<String, String> values = new HashMap<>();
     private final Map<String, Field> fields = new HashMap<>();
@@ -29,16 +30,16 @@ final class FlagsDecoder {
         this.known = known;
     }
 
-    /// The flags by name, with values in the form that etcd takes.
+    /// Returns the flags by name, with values in etcd's format.
     ///
-    /// @param known empty when it is not to be checked whether etcd has them
+    /// @param known the flags that etcd supports; empty to skip that check
     static Map<String, String> flags(Field field, Optional<FlagNames> known) {
         var decoder = new FlagsDecoder(known);
         var entries = field.entries(REMEDY);
         if (entries.size() > FLAGS_MAX) {
             field.refuse(
-                    "%d flags are more than %d".formatted(entries.size(), FLAGS_MAX),
-                    "keep those that differ from etcd's defaults");
+                    "%d flags exceed the limit of %d".formatted(entries.size(), FLAGS_MAX),
+                    "list only flags that differ from etcd's defaults");
             return Map.of();
         }
         entries.forEach(decoder::read);

@@ -6,20 +6,20 @@ import dev.quorate.manager.spec.yaml.Section;
 
 import java.util.Optional;
 
-/// What `spec.etcd` gives to hosts that have no ports or directory of their own.
+/// The default ports and data directory for hosts, from `spec.etcd`.
 ///
-/// @param dataDirRefused whether a directory was given that does not do, so that nothing further is
-///   to be said about its absence
+/// @param dataDirRefused true if an invalid directory was already reported, so that hosts do not
+///   also report it as missing
 record HostDefaults(
         Optional<Integer> clientPort,
         Optional<Integer> peerPort,
         Optional<DataDirectory> dataDir,
         boolean dataDirRefused) {
-    static final String PORT_REMEDY = "write 1 to 65535, for example 2379";
+    static final String PORT_REMEDY = "use 1 to 65535, for example 2379";
     static final String DATA_DIR_REMEDY =
-            "write the absolute path of a directory of its own, for example /var/lib/etcd/prod";
+            "use the absolute path of a dedicated directory, for example /var/lib/etcd/prod";
 
-    /// The ports that are registered for etcd.
+    /// etcd's IANA-registered ports.
     private static final int CLIENT_PORT = 2379;
 
     private static final int PEER_PORT = 2380;
@@ -37,7 +37,7 @@ record HostDefaults(
                 dataDir.isEmpty() && etcd.has("dataDir"));
     }
 
-    /// The port of a section; `otherwise` when it has none; empty when it has one that does not do.
+    /// Returns the section's port, `otherwise` if it is not set, or empty if it is invalid.
     static Optional<Integer> port(Section section, String key, Optional<Integer> otherwise) {
         return section.has(key) ? section.optional(key, IntegerText.PORT, PORT_REMEDY) : otherwise;
     }

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// A host as far as it could be read; what is empty was refused already.
+/// A partially decoded host. An empty value was invalid and has already been reported.
 record HostDraft(
         Section section,
         Optional<DnsLabel> name,
@@ -23,22 +23,22 @@ record HostDraft(
         Optional<DataDirectory> dataDir) {
     private static final String NAME_REMEDY = DnsLabel.REMEDY;
     private static final String ADDRESS_REMEDY =
-            "write an IP address of this machine alone, for example 10.0.1.11";
+            "use a plain IP address of this machine, for example 10.0.1.11";
     private static final String LOCAL_REMEDY =
-            "write local: true if it is this machine, else remove it";
+            "set local: true if the host is this machine; otherwise remove the host";
     private static final HostAddress LOOPBACK = HostAddress.parse("127.0.0.1");
     private static final Pattern ZONE = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
 
     static HostDraft read(Section host, HostDefaults defaults) {
-        var name = host.require("name", DnsLabel::read, NAME_REMEDY);
-        var local = host.optional("local", Scalar::truth, "write true or false");
+        var name = host.require("name", SpecDecoder::label, NAME_REMEDY);
+        var local = host.optional("local", Scalar::truth, "use true or false");
         if (!host.has("local") || local.equals(Optional.of(false))) {
             host.refuse(
                     "local",
-                    "a host that is not local: true is not supported by this version of Quorate",
+                    "remote hosts are not supported by this version of Quorate",
                     LOCAL_REMEDY);
         }
-        var zone = host.optional("zone", HostDraft::zone, "write a word, for example rack-a");
+        var zone = host.optional("zone", HostDraft::zone, "use a short name, for example rack-a");
         return new HostDraft(
                 host,
                 name,
@@ -49,31 +49,32 @@ record HostDraft(
                 dataDir(host, defaults));
     }
 
-    /// How the host is called in a message about another one.
+    /// Returns the label for this host in messages about other hosts.
     String known() {
-        return name.map(DnsLabel::text).orElse("the host in line " + section.line());
+        return name.map(DnsLabel::text).orElse("the host on line " + section.line());
     }
 
-    /// `checkBindURLs` in etcd's `embed/config.go` asks for an IP address.
+    /// Rejects DNS names: `checkBindURLs` in etcd's `embed/config.go` requires an IP address.
     void refuseName() {
         address.filter(mine -> mine.ip().isEmpty() && !mine.text().equals("localhost"))
                 .ifPresent(mine ->
                         section.refuse(
                                 "address",
                                 Excerpt.of(mine.text())
-                                        + " is a name, and etcd listens on none but localhost",
+                                        + " is a DNS name, but etcd can only listen on an IP"
+                                        + " address or localhost",
                                 ADDRESS_REMEDY));
     }
 
-    /// Whether this host may use a port of the same address as the other one does; both are on this
-    /// machine, and a name may stand for any of its addresses.
+    /// Returns true if this host may use `port` on the other host's address. Both are on this
+    /// machine, and a name may resolve to any of its addresses.
     boolean mayListenOn(int port, HostDraft other) {
         var samePort = Optional.of(port);
         var apart = address.flatMap(mine -> other.address().map(theirs -> !mine.mayBe(theirs)));
         return !apart.orElse(false) && (clientPort.equals(samePort) || peerPort.equals(samePort));
     }
 
-    /// Whether the data lies in a directory, or the directory within the data.
+    /// Returns true if either directory contains the other.
     boolean keepsDataIn(Path directory) {
         return dataDir.filter(mine -> mine.overlaps(directory)).isPresent();
     }
@@ -101,7 +102,9 @@ record HostDraft(
         }
         if (defaults.dataDir().isEmpty() && !defaults.dataDirRefused()) {
             host.refuse(
-                    "dataDir", "is missing, here and in spec.etcd", HostDefaults.DATA_DIR_REMEDY);
+                    "dataDir",
+                    "is missing, and spec.etcd has no default",
+                    HostDefaults.DATA_DIR_REMEDY);
         }
         return defaults.dataDir();
     }
@@ -110,8 +113,7 @@ record HostDraft(
         if (!ZONE.matcher(value.text()).matches()) {
             throw new IllegalArgumentException(
                     Excerpt.of(value.text())
-                            + " has other characters than letters, digits, dots, hyphens and"
-                            + " underscores, or more than 63");
+                            + " must be 1 to 63 letters, digits, dots, hyphens or underscores");
         }
 
         value.refuseAmbiguity();

@@ -8,35 +8,35 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// Reads `spec.hosts`, and what hosts must not have in common.
+/// Decodes `spec.hosts` and checks for conflicting names, ports and directories.
 final class HostsDecoder {
-    /// Seven members and as many spares as anyone keeps.
+    /// Allows seven members and plenty of spares.
     private static final int HOSTS_MAX = 64;
 
     private static final String HOSTS_REMEDY =
-            "write one item per host, for example - {name: h1, local: true}";
+            "list one item per host, for example - {name: h1, local: true}";
     private static final String PORTS_REMEDY =
-            "give each host of one machine a clientPort and a peerPort of its own";
+            "give each host on the same machine its own clientPort and peerPort";
 
     private final Section spec;
     private final HostDefaults defaults;
     private final Optional<Path> store;
 
-    /// @param store the directory where backups go, if they go to one
+    /// @param store the backup store, if it is a directory
     HostsDecoder(Section spec, HostDefaults defaults, Optional<Path> store) {
         this.spec = spec;
         this.defaults = defaults;
         this.store = store;
     }
 
-    /// @return empty when there is no list of hosts
+    /// Returns the hosts, or empty if the list is missing or invalid.
     Optional<List<HostDraft>> hosts() {
         var sections = spec.requireSections("hosts", SectionSchema.HOST, HOSTS_REMEDY);
         if (sections.isPresent() && sections.get().size() > HOSTS_MAX) {
             spec.refuse(
                     "hosts",
-                    "%d hosts are more than %d".formatted(sections.get().size(), HOSTS_MAX),
-                    "name the members' hosts and a few spares");
+                    "%d hosts exceed the limit of %d".formatted(sections.get().size(), HOSTS_MAX),
+                    "list only the members' hosts and a few spares");
             return Optional.empty();
         }
         return sections.map(this::drafts);
@@ -60,18 +60,17 @@ final class HostsDecoder {
             host.section()
                     .refuse(
                             host.section().has("peerPort") ? "peerPort" : "clientPort",
-                            "port %d is both client and peer port"
+                            "port %d is used as both clientPort and peerPort"
                                     .formatted(host.clientPort().get()),
-                            "choose two ports");
+                            "use two different ports");
         }
         store.filter(host::keepsDataIn)
                 .ifPresent(directory ->
                         host.section()
                                 .refuse(
                                         "dataDir",
-                                        "data and backups in %s would lie within each other"
-                                                .formatted(directory),
-                                        "keep data and backups apart"));
+                                        "overlaps the backup store %s".formatted(directory),
+                                        "use separate directories for data and backups"));
     }
 
     private static void checkName(HostDraft host, List<HostDraft> earlier) {
@@ -82,9 +81,9 @@ final class HostsDecoder {
                         host.section()
                                 .refuse(
                                         "name",
-                                        "%s is also the name of the host in line %d"
+                                        "%s is already the name of the host on line %d"
                                                 .formatted(host.known(), other.section().line()),
-                                        "give each host its own name"));
+                                        "give each host a unique name"));
     }
 
     private static void checkPort(
@@ -98,8 +97,8 @@ final class HostsDecoder {
     }
 
     private static String taken(HostDraft host, String key, int port, HostDraft other) {
-        var whose = host.section().has(key) ? "" : ", used where a host gives none,";
-        return "port %d%s is taken by %s".formatted(port, whose, other.known());
+        var origin = host.section().has(key) ? "" : " (the default)";
+        return "port %d%s is already used by %s".formatted(port, origin, other.known());
     }
 
     private static void checkDataDir(HostDraft host, List<HostDraft> earlier) {
@@ -114,12 +113,12 @@ final class HostsDecoder {
                         host.section()
                                 .refuse(
                                         "dataDir",
-                                        "%s is the directory of %s, or lies within it or around it"
+                                        "%s overlaps the data directory of %s"
                                                 .formatted(
                                                         host.dataDir()
                                                                 .map(DataDirectory::path)
                                                                 .orElseThrow(),
                                                         other.known()),
-                                        "give each host of one machine a directory of its own"));
+                                        "give each host on the same machine its own directory"));
     }
 }

@@ -6,12 +6,12 @@ import dev.quorate.manager.spec.ClusterSpec.ObjectiveSettings;
 import dev.quorate.manager.spec.value.DurationText;
 import dev.quorate.manager.spec.yaml.Section;
 
-/// Reads `spec.objectives`, and refuses those that nothing in the specification can meet.
+/// Decodes `spec.objectives` and rejects objectives that the backup settings cannot meet.
 final class ObjectivesDecoder {
     private static final DurationRange RANGE =
             new DurationRange(DurationText.parse("1s"), DurationText.parse("1y"));
-    private static final String RPO_REMEDY = "write 1s to 1y, for example 30s";
-    private static final String RTO_REMEDY = "write 1s to 1y, for example 10m";
+    private static final String RPO_REMEDY = "use 1s to 1y, for example 30s";
+    private static final String RTO_REMEDY = "use 1s to 1y, for example 10m";
 
     private ObjectivesDecoder() {}
 
@@ -26,9 +26,8 @@ final class ObjectivesDecoder {
                     if (backup.archive().isEmpty() && backup.snapshots().isEmpty()) {
                         section.refuse(
                                 "rpo",
-                                "cannot be met: nothing is archived, and no snapshots are"
-                                        + " scheduled",
-                                "add backup.archive or backup.snapshots, or remove it");
+                                "cannot be met without archiving or scheduled snapshots",
+                                "add backup.archive or backup.snapshots, or remove rpo");
                     }
                     backup.archive()
                             .map(FlushSettings::flushEvery)
@@ -36,11 +35,11 @@ final class ObjectivesDecoder {
                             .ifPresent(flush ->
                                     section.refuse(
                                             "rpo",
-                                            "cannot be met: %s is shorter than archive.flushEvery, %s"
+                                            "cannot be met: %s is shorter than archive.flushEvery (%s)"
                                                     .formatted(
                                                             new DurationText(rpo),
                                                             new DurationText(flush)),
-                                            "make flushEvery shorter, or rpo longer"));
+                                            "lower flushEvery or raise rpo"));
                 });
         return objectives;
     }

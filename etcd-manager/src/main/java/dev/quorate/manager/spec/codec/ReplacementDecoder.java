@@ -9,9 +9,9 @@ import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
 
 import java.time.Duration;
 
-/// Reads `spec.replacement`.
+/// Decodes `spec.replacement`.
 public final class ReplacementDecoder {
-    /// A reboot with a long check of its disks is over within the hour.
+    /// The `hostLost` default of one hour allows for a reboot with a long disk check.
     public static final ReplacementSettings DEFAULT =
             new ReplacementSettings(true, Duration.ofSeconds(10), Duration.ofMinutes(60), 2);
 
@@ -24,15 +24,15 @@ public final class ReplacementDecoder {
     private ReplacementDecoder() {}
 
     static ReplacementSettings settings(Section section) {
-        var automatic = section.optional("automatic", Scalar::truth, "write true or false");
-        var perDay = section.optional("maxPerDay", PER_DAY, "write 1 to 24, for example 2");
+        var automatic = section.optional("automatic", Scalar::truth, "use true or false");
+        var perDay = section.optional("maxPerDay", PER_DAY, "use 1 to 24, for example 2");
         var grace = section.section("grace", SectionSchema.GRACE);
         var dataLost =
                 grace.flatMap(within ->
-                        within.optional("dataLost", DATA_LOST, "write 1s to 30d, for example 10s"));
+                        within.optional("dataLost", DATA_LOST, "use 1s to 30d, for example 10s"));
         var hostLost =
                 grace.flatMap(within ->
-                        within.optional("hostLost", HOST_LOST, "write 1s to 30d, for example 60m"));
+                        within.optional("hostLost", HOST_LOST, "use 1s to 30d, for example 60m"));
         return new ReplacementSettings(
                 automatic.orElse(DEFAULT.automatic()),
                 dataLost.orElse(DEFAULT.dataLost()),

@@ -15,21 +15,21 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// Reads timetables: `spec.backup.snapshots`, `spec.backup.verification`, `spec.drills`.
+/// Decodes the schedules `spec.backup.snapshots`, `spec.backup.verification` and `spec.drills`.
 public final class ScheduleDecoder {
     public static final ZoneId ZONE_DEFAULT = ZoneId.of("UTC");
     public static final int SHARE_DEFAULT = 10;
 
     private static final String CRON_REMEDY =
-            "write minute, hour, day of month, month and day of week, for example \"0 * * * *\"";
+            "use minute, hour, day of month, month and day of week, for example \"0 * * * *\"";
     private static final String ZONE_REMEDY =
-            "write a name of the tz database, for example Europe/Berlin, or UTC";
-    private static final String SHARE_REMEDY = "write 1% to 100%, for example 10%";
+            "use an IANA time zone name, for example Europe/Berlin or UTC";
+    private static final String SHARE_REMEDY = "use 1% to 100%, for example 10%";
     private static final Pattern SHARE = Pattern.compile("([1-9][0-9]?|100)%");
 
     private ScheduleDecoder() {}
 
-    /// Empty when something is wrong with it.
+    /// Returns the schedule, or empty if it is invalid.
     static Optional<CronSchedule> timetable(Section section) {
         var cron = section.require("cron", value -> Cron.parse(value.text()), CRON_REMEDY);
         var zone =
@@ -45,8 +45,8 @@ public final class ScheduleDecoder {
                 .map(due -> new VerificationSettings(due, share.orElse(SHARE_DEFAULT)));
     }
 
-    /// An offset such as `+02:00` is refused: it knows no daylight saving time, and who writes one
-    /// mostly means a place that does.
+    /// Rejects offsets such as `+02:00`: they ignore daylight saving time, which is rarely
+    /// intended.
     private static ZoneId zone(Scalar value) {
         var name = value.text();
         var known = ZoneId.getAvailableZoneIds();
@@ -55,22 +55,23 @@ public final class ScheduleDecoder {
                 return ZoneId.of(name);
             } catch (ZoneRulesException unreadable) {
                 throw new IllegalArgumentException(
-                        "the time zone %s cannot be read".formatted(Excerpt.of(name)), unreadable);
+                        "cannot load the time zone %s".formatted(Excerpt.of(name)), unreadable);
             }
         }
         var near = new DidYouMean(name).closest(List.copyOf(known), 3);
-        var message = "%s is no time zone".formatted(Excerpt.of(name));
+        var message = "%s is not a known time zone".formatted(Excerpt.of(name));
         if (near.isEmpty()) {
             throw new IllegalArgumentException(message);
         }
-        throw new InvalidValueException(message, "write " + String.join(" or ", near));
+        throw new InvalidValueException(message, "use " + String.join(" or ", near));
     }
 
     private static int share(Scalar value) {
         var share = SHARE.matcher(value.text());
         if (!share.matches()) {
             throw new IllegalArgumentException(
-                    "%s is no share in whole percent".formatted(Excerpt.of(value.text())));
+                    "%s is not a whole percentage from 1%% to 100%%"
+                            .formatted(Excerpt.of(value.text())));
         }
         return Integer.parseInt(share.group(1));
     }

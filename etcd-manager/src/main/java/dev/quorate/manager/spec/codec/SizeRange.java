@@ -5,7 +5,7 @@ import dev.quorate.manager.spec.value.Excerpt;
 import dev.quorate.manager.spec.yaml.Field;
 import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
 
-/// Reads an amount of data that lies between two others, both included.
+/// Parses a size within inclusive bounds.
 record SizeRange(ByteSize min, ByteSize max) implements Field.Rule<ByteSize> {
     @Override
     public ByteSize read(Scalar value) {
@@ -16,7 +16,7 @@ record SizeRange(ByteSize min, ByteSize max) implements Field.Rule<ByteSize> {
         }
         if (size.bytes() > max.bytes()) {
             throw new IllegalArgumentException(
-                    "%s is more than %s".formatted(Excerpt.of(value.text()), max));
+                    "%s is greater than %s".formatted(Excerpt.of(value.text()), max));
         }
         return size;
     }

@@ -22,7 +22,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 
-/// Makes a specification of a document, or puts down all that is wrong with it.
+/// Decodes a YAML document into a spec and collects all validation problems.
 public final class SpecDecoder {
     static final String API_VERSION = "quorate.dev/v1";
     static final String KIND = "EtcdCluster";
@@ -32,12 +32,12 @@ public final class SpecDecoder {
     private static final int VERSION_LENGTH_MAX = 40;
     private static final int MEMBERS_MAX = 7;
 
-    /// From one odd number of voters to the next.
+    /// The difference between consecutive odd cluster sizes.
     private static final int STEP = 2;
 
-    private static final String MEMBERS_REMEDY = "write 1, 3, 5 or 7";
-    private static final String LEAF_REMEDY = "write 1h to 5y, for example 90d";
-    private static final String CA_REMEDY = "write 1d to 30y, for example 10y";
+    private static final String MEMBERS_REMEDY = "use 1, 3, 5 or 7";
+    private static final String LEAF_REMEDY = "use 1h to 5y, for example 90d";
+    private static final String CA_REMEDY = "use 1d to 30y, for example 10y";
     private static final DurationRange LEAF =
             new DurationRange(DurationText.parse("1h"), DurationText.parse("5y"));
     private static final DurationRange CA =
@@ -49,8 +49,8 @@ public final class SpecDecoder {
     private final Optional<FlagNames> known;
     private final Optional<ClusterSpec> living;
 
-    /// @param known the flags that etcd has; empty when that is not to be checked
-    /// @param living what the cluster that it is for is to be so far; empty for a new one
+    /// @param known the flags that etcd supports; empty to skip that check
+    /// @param living the cluster's current spec; empty for a new cluster
     SpecDecoder(
             ProblemCollector problems,
             Path defaultStore,
@@ -64,16 +64,15 @@ public final class SpecDecoder {
         this.living = living;
     }
 
-    /// The specification; empty only when `problems` has something to tell.
+    /// Returns the spec, or empty if problems were reported.
     Optional<ClusterSpec> decode(Mapping root) {
         var document = Section.of(problems, "", root.at(), root, SectionSchema.DOCUMENT);
-        document.require(
-                "apiVersion", value -> exactly(value, API_VERSION), "write " + API_VERSION);
-        document.require("kind", value -> exactly(value, KIND), "write " + KIND);
+        document.require("apiVersion", value -> exactly(value, API_VERSION), "use " + API_VERSION);
+        document.require("kind", value -> exactly(value, KIND), "use " + KIND);
         var name =
                 document.requireSection("metadata", SectionSchema.METADATA)
                         .flatMap(metadata ->
-                                metadata.require("name", DnsLabel::read, DnsLabel.REMEDY));
+                                metadata.require("name", SpecDecoder::label, DnsLabel.REMEDY));
         return document.requireSection("spec", SectionSchema.SPEC)
                 .flatMap(section -> spec(name, section));
     }
@@ -104,9 +103,9 @@ public final class SpecDecoder {
         if (members.isPresent() && hosts.isPresent() && members.get() > hosts.get().size()) {
             section.refuse(
                     "members",
-                    "%d members do not fit on %d hosts"
+                    "%d members need as many hosts, found %d"
                             .formatted(members.get(), hosts.get().size()),
-                    "add hosts, or lower the number");
+                    "add hosts or lower members");
         }
         if (!problems.isEmpty()) {
             return Optional.empty();
@@ -125,13 +124,14 @@ public final class SpecDecoder {
                         drills));
     }
 
-    /// Which etcd to ask for its flags was read from the same file a moment ago.
+    /// Rejects a version other than the one whose flags were listed, which was read from the same
+    /// file just before.
     private void refuseChange(Section section, EtcdVersion version) {
         known.filter(names -> !names.version().equals(version))
                 .ifPresent(names ->
                         section.refuse(
                                 "version",
-                                "changed from %s to %s while it was read"
+                                "changed from %s to %s while the file was being read"
                                         .formatted(names.version(), version),
                                 "run the command again"));
     }
@@ -146,14 +146,21 @@ public final class SpecDecoder {
     private static String exactly(Scalar value, String expected) {
         if (!value.text().equals(expected)) {
             throw new IllegalArgumentException(
-                    "%s is not known to this version of Quorate"
+                    "%s is not supported by this version of Quorate"
                             .formatted(Excerpt.of(value.text())));
         }
         return expected;
     }
 
+    /// Parses a name and rejects it if some YAML parsers would not read it as a string.
+    static DnsLabel label(Scalar value) {
+        var label = DnsLabel.parse(value.text());
+        value.refuseAmbiguity();
+        return label;
+    }
+
     private static String versionRemedy() {
-        return "or leave it out for " + EtcdVersion.DEFAULT;
+        return "or omit the field to use " + EtcdVersion.DEFAULT;
     }
 
     private static EtcdVersion version(Scalar value) {
@@ -161,14 +168,14 @@ public final class SpecDecoder {
                 || !value.text().codePoints().allMatch(Excerpt::isVisible)) {
             throw new InvalidValueException(
                     Excerpt.of(value.text()) + " is not an etcd version",
-                    "write a release, for example %s".formatted(EtcdVersion.DEFAULT));
+                    "use a released version, for example %s".formatted(EtcdVersion.DEFAULT));
         }
         var version = EtcdVersion.parse(value.text());
         version.refusedAsTarget()
                 .ifPresent(reason -> {
                     throw new InvalidValueException(
-                            "etcd %s is not run: %s".formatted(version, reason),
-                            "write a newer release, for example %s".formatted(EtcdVersion.DEFAULT));
+                            "etcd %s is unsafe: %s".formatted(version, reason),
+                            "use a newer release, for example %s".formatted(EtcdVersion.DEFAULT));
                 });
         return version;
     }
@@ -177,14 +184,14 @@ public final class SpecDecoder {
         var members = new IntegerText(1, MEMBERS_MAX).read(value);
         if (author == SpecOrigin.PERSON && members % 2 == 0) {
             throw new IllegalArgumentException(
-                    "%d voters tolerate no more failures than %d".formatted(members, members - 1));
+                    "%d members tolerate no more failures than %d".formatted(members, members - 1));
         }
         living.filter(now -> now.members() - members > STEP)
                 .ifPresent(now -> {
                     throw new InvalidValueException(
-                            "%d instead of %d voters is more than one step"
+                            "shrinking from %2$d to %1$d members is more than one step"
                                     .formatted(members, now.members()),
-                            "if that is meant: quorate cluster scale %d -c %s"
+                            "if this is intended, run: quorate cluster scale %d -c %s"
                                     .formatted(members, now.name()));
                 });
         return members;
@@ -203,11 +210,11 @@ public final class SpecDecoder {
         if (readable && settings.leafValidity().compareTo(settings.caValidity()) >= 0) {
             section.refuse(
                     section.has("leafValidity") ? "leafValidity" : "caValidity",
-                    "certificates that are valid for %s would outlive their authority of %s"
+                    "leafValidity (%s) must be shorter than caValidity (%s)"
                             .formatted(
                                     new DurationText(settings.leafValidity()),
                                     new DurationText(settings.caValidity())),
-                    "make leafValidity shorter than caValidity");
+                    "lower leafValidity or raise caValidity");
         }
         return settings;
     }

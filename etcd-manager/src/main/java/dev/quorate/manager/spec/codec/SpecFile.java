@@ -1,5 +1,6 @@
 package dev.quorate.manager.spec.codec;
 
+import dev.quorate.Text;
 import dev.quorate.manager.spec.yaml.Position;
 import dev.quorate.manager.spec.yaml.ProblemCollector;
 
@@ -19,9 +20,9 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Objects;
 import java.util.Optional;
 
-/// Gets the text out of a file that may be anything.
+/// Reads a spec file as text, checking its type, size and encoding.
 final class SpecFile {
-    /// A specification of seven hosts has 3 KiB.
+    /// A spec with seven hosts is about 3 KiB.
     static final int BYTES_MAX = 1 << 20;
 
     private final Path file;
@@ -32,28 +33,28 @@ final class SpecFile {
         this.problems = problems;
     }
 
-    /// The text; empty when `problems` tells why there is none.
+    /// Returns the text, or empty if a problem was reported.
     Optional<String> read() {
         try {
             var before = Files.readAttributes(file, BasicFileAttributes.class);
             if (!before.isRegularFile()) {
                 return refuse(
                         before.isDirectory() ? "is a directory" : "is not a regular file",
-                        "name a YAML file");
+                        "specify a YAML file");
             }
             var bytes = bytes();
             var after = Files.readAttributes(file, BasicFileAttributes.class);
             if (changed(before, after)) {
-                return refuse("changed while it was read", "run the command again");
+                return refuse("changed while it was being read", "run the command again");
             }
             if (bytes.length > BYTES_MAX) {
                 return refuse(
-                        "has more than %d bytes".formatted(BYTES_MAX),
-                        "check that this is the right file; a specification has a few thousand");
+                        "is larger than %s".formatted(Text.size(BYTES_MAX)),
+                        "check that this is the right file; a spec is usually a few KiB");
             }
             return decode(bytes);
         } catch (IOException e) {
-            return refuse(whatHappened(e), "name a YAML file that you may read");
+            return refuse(describe(e), "specify a readable YAML file");
         }
     }
 
@@ -69,10 +70,10 @@ final class SpecFile {
                 || !Objects.equals(before.fileKey(), after.fileKey());
     }
 
-    private static String whatHappened(IOException e) {
+    private static String describe(IOException e) {
         return switch (e) {
             case NoSuchFileException missing -> "does not exist";
-            case AccessDeniedException denied -> "may not be read by this user";
+            case AccessDeniedException denied -> "cannot be read: permission denied";
 
             case FileSystemException other when other.getReason() != null ->
                     "cannot be read: " + other.getReason();
@@ -107,7 +108,7 @@ final class SpecFile {
             problems.add(
                     positionAfter(bytes, bad),
                     "",
-                    "byte %d (0x%02X) is not UTF-8".formatted(bad, bytes[bad]),
+                    "byte %d (0x%02X) is not valid UTF-8".formatted(bad, bytes[bad]),
                     "save the file as UTF-8");
             return Optional.empty();
         }
@@ -117,7 +118,7 @@ final class SpecFile {
         var first = unsigned(bytes, 0);
         var second = unsigned(bytes, 1);
         if (first == 0xEF && second == 0xBB && unsigned(bytes, 2) == 0xBF) {
-            return Optional.of("begins with a byte order mark");
+            return Optional.of("starts with a byte order mark");
         }
         var marked = (first == 0xFF && second == 0xFE) || (first == 0xFE && second == 0xFF);
         var unmarked = first == 0 || second == 0;

@@ -1,10 +1,10 @@
 package dev.quorate.manager.spec.codec;
 
-/// Who wrote a specification.
+/// The author of a spec, which determines how strictly it is validated.
 public enum SpecOrigin {
-    /// Is told of what is of no use: an even number of voters, or a name for an address.
+    /// Written by a user. An even number of members and DNS names as addresses are rejected.
     PERSON,
-    /// What is in force has to be read whatever it says there: its cluster could not even be
-    /// destroyed else.
+    /// Stored by Quorate. These two checks are skipped, because a cluster whose spec cannot be read
+    /// could not even be destroyed.
     MANAGER
 }

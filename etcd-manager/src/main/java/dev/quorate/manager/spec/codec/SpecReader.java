@@ -17,19 +17,19 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// Reads a specification, or finds everything that is wrong with it, each with its place.
+/// Reads a spec, or reports all of its problems with their positions.
 ///
-/// Three stages, each of which goes on as far as it can: the bytes must be text, the text must be
-/// plain YAML, and the fields must have values that make sense, alone and together. What keys there
-/// are is also written down in `cluster-v1.schema.json`, for editors; a test holds both together.
-/// Nothing is looked up: no name is resolved, no directory opened.
+/// Validation has three stages, and each reports as many problems as it can: the bytes must be
+/// text, the text must be plain YAML, and the field values must be valid and consistent. No names
+/// are resolved and no directories are opened. `cluster-v1.schema.json` describes the same keys for
+/// editors, and a test keeps the two in sync.
 public final class SpecReader {
     private final Path defaultStore;
     private final Optional<FlagNames> known;
     private final Optional<ClusterSpec> living;
 
-    /// @param defaultStore where backups go when a specification names no store; no data directory
-    ///   may overlap with it
+    /// @param defaultStore the backup store for specs that set none; no data directory may overlap
+    ///   it
     public SpecReader(Path defaultStore) {
         this(defaultStore, Optional.empty(), Optional.empty());
     }
@@ -40,33 +40,33 @@ public final class SpecReader {
         this.living = living;
     }
 
-    /// A reader that also refuses flags that etcd does not have.
+    /// Returns a reader that also rejects unknown etcd flags.
     ///
-    /// @param flags of the version that the specification names
+    /// @param flags the flags of the etcd version in the spec
     public SpecReader knowing(FlagNames flags) {
         return new SpecReader(defaultStore, Optional.of(flags), living);
     }
 
-    /// A reader that also refuses to shrink a living cluster by more than one step, as from five
-    /// voters to one: in a file that is more often a slip than a wish.
+    /// Returns a reader that also rejects shrinking a running cluster by more than one step, such
+    /// as from five members to one. In a file, that is usually a mistake.
     ///
-    /// @param now what the cluster is to be so far
+    /// @param now the cluster's current spec
     public SpecReader changing(ClusterSpec now) {
         return new SpecReader(defaultStore, known, Optional.of(now));
     }
 
-    /// Reads what a person wrote.
+    /// Reads a spec that a user wrote.
     public SpecResult read(Path file) {
         return read(file, SpecOrigin.PERSON);
     }
 
-    /// Reads what [SpecWriter] wrote, without the rules that only a person is held to: the number
-    /// of voters is even after a single member was added or removed by command.
+    /// Reads a spec that [SpecWriter] wrote, with the relaxed rules of [SpecOrigin#MANAGER]. The
+    /// member count is even after a command added or removed a single member.
     public SpecResult readOwn(Path file) {
         return read(file, SpecOrigin.MANAGER);
     }
 
-    /// The same of a text that was kept elsewhere.
+    /// Reads the text of a spec that [SpecWriter] wrote.
     public SpecResult readOwn(String fileName, String text) {
         return read(fileName, text, SpecOrigin.MANAGER);
     }
@@ -91,9 +91,9 @@ public final class SpecReader {
             var spec = reading.apply(problems);
             return problems.isEmpty()
                     ? new SpecResult.Valid(spec.orElseThrow())
-                    : problems.toResult();
-        } catch (TooManyProblemsException enough) {
-            return problems.toResult();
+                    : new SpecResult.Invalid(fileName, problems.sorted(), false);
+        } catch (TooManyProblemsException _) {
+            return new SpecResult.Invalid(fileName, problems.sorted(), true);
         }
     }
 
@@ -107,7 +107,7 @@ public final class SpecReader {
         }
         var mapping = root.flatMap(node -> mapping(node, problems));
         if (mapping.isEmpty() && problems.isEmpty()) {
-            refuseRoot(problems, "holds no specification");
+            refuseRoot(problems, "contains no spec");
         }
         return mapping.flatMap(node ->
                 new SpecDecoder(problems, defaultStore, author, known, living).decode(node));
@@ -121,7 +121,7 @@ public final class SpecReader {
             case Sequence list -> refuseRoot(problems, "is a list, not a mapping");
             case Scalar scalar when !scalar.isNull() ->
                     refuseRoot(problems, "is a single value, not a mapping");
-            case Scalar scalar -> refuseRoot(problems, "holds no specification");
+            case Scalar scalar -> refuseRoot(problems, "contains no spec");
             case Refused refused -> {}
         }
         return Optional.empty();
@@ -132,6 +132,6 @@ public final class SpecReader {
                 Position.START,
                 "",
                 message,
-                "begin with the lines apiVersion: quorate.dev/v1 and kind: EtcdCluster");
+                "start the file with apiVersion: quorate.dev/v1 and kind: EtcdCluster");
     }
 }

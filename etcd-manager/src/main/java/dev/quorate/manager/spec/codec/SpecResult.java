@@ -9,19 +9,19 @@ import dev.quorate.manager.spec.yaml.SpecProblem;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// What came of reading a specification.
+/// The result of reading a spec.
 public sealed interface SpecResult {
     record Valid(ClusterSpec spec) implements SpecResult {}
 
-    /// @param file as the person named it
-    /// @param problems at least one, in the order of their places in the file
-    /// @param cut whether reading ended there, as there were too many problems
+    /// @param file the file name as the user gave it
+    /// @param problems at least one, in file order
+    /// @param cut true if reading stopped early because there were too many problems
     record Invalid(String file, List<SpecProblem> problems, boolean cut) implements SpecResult {
         public Invalid {
             problems = List.copyOf(problems);
         }
 
-        /// Names all problems, one per line.
+        /// Returns an error that lists all problems, one per line.
         public OperatorException toException() {
             var lines = problems.stream().map(SpecProblem::toString);
             var rest = cut ? "\n… and more" : "";
@@ -29,8 +29,8 @@ public sealed interface SpecResult {
                             Failure.BAD_INPUT,
                             ErrorCode.SPEC_INVALID,
                             lines.collect(Collectors.joining("\n")) + rest,
-                            "nothing was created or changed",
-                            "correct %s and run the same command again".formatted(file))
+                            "Nothing was changed.",
+                            "fix %s and run the command again".formatted(file))
                     .with("problems", problems);
         }
     }

@@ -17,8 +17,9 @@ import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
 import java.time.Duration;
 import java.util.TreeMap;
 
-/// Writes a specification as YAML: every field in a fixed order, defaults included, so that a later
-/// change of a default changes no existing cluster. [SpecReader#readOwn] reads it as an equal one.
+/// Writes a spec as YAML, with every field in a fixed order. Defaults are written too, so that
+/// changing a default later does not affect existing clusters. [SpecReader#readOwn] reads the
+/// output back as an equal spec.
 public final class SpecWriter {
     private final StringBuilder text = new StringBuilder();
 

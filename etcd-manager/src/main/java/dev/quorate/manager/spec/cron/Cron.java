@@ -1,90 +1,108 @@
 package dev.quorate.manager.spec.cron;
 
-import java.time.LocalDate;
+import dev.quorate.manager.spec.value.Excerpt;
+
+import org.jspecify.annotations.Nullable;
+import org.quartz.CronExpression;
+
+import java.text.ParseException;
 import java.time.LocalDateTime;
-import java.time.LocalTime;
+import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
+import java.util.Date;
+import java.util.List;
 import java.util.Optional;
+import java.util.TimeZone;
 
-/// At which times of a calendar something is due: a cron expression of five fields, or of six or
-/// seven as Quartz has them, with seconds and perhaps years.
+/// A cron expression with five fields (Unix) or with six or seven fields (Quartz).
 ///
-/// @param text as it was written
-public record Cron(
-        String text, CronValues seconds, CronValues minutes, CronValues hours, CronDays days) {
-    static final int YEAR_MIN = 1970;
-    static final int YEAR_MAX = 2099;
+/// Quartz evaluates the expression in UTC, which stands in for wall-clock time without daylight
+/// saving. [CronSchedule] maps the result to a time zone.
+public final class Cron {
+    private static final LocalDateTime START = LocalDateTime.of(1970, 1, 1, 0, 0);
+    private static final LocalDateTime END = LocalDateTime.of(2100, 1, 1, 0, 0);
 
-    /// @throws IllegalArgumentException with what is wrong; when the message alone does not tell
-    ///   what to write instead, a [InvalidValueException] does
+    private final String text;
+    private final QuartzTranslation translation;
+
+    /// Built on first use: every command parses the spec, but few evaluate a schedule.
+    private volatile @Nullable List<CronExpression> expressions;
+
+    private Cron(String text) {
+        this.text = text;
+        this.translation = QuartzTranslation.of(text);
+    }
+
+    /// @throws IllegalArgumentException if the expression is invalid or matches no date
     public static Cron parse(String text) {
-        return new CronParser(text).parse();
+        var cron = new Cron(text);
+        if (!cron.translation.alwaysHasMatch() && cron.from(START).isEmpty()) {
+            throw new IllegalArgumentException(Excerpt.of(text) + " matches no date");
+        }
+        return cron;
     }
 
-    /// Whether no hour of a day goes by without a run: such an expression counts hours that pass,
-    /// and not the hand of a clock.
+    /// Returns the expression as it was written.
+    public String text() {
+        return text;
+    }
+
+    /// Returns true if the expression matches all 24 hours, so that it describes an interval rather
+    /// than a time of day.
     boolean everyHour() {
-        return hours.containsAll(0, 23);
+        return translation.everyHour();
     }
 
-    /// The first time that is due and not before `from`; empty when there is none up to the end of
-    /// the year 2099.
+    /// Returns the first match at or after `from`, or empty if there is none before the year 2100.
     Optional<LocalDateTime> from(LocalDateTime from) {
-        var second = from.truncatedTo(ChronoUnit.SECONDS);
-        var exact = second.equals(from) ? second : second.plusSeconds(1);
-        if (exact.getYear() < YEAR_MIN) {
-            exact = LocalDateTime.of(YEAR_MIN, 1, 1, 0, 0);
-        }
-        var day = exact.toLocalDate();
-        if (days.fits(day)) {
-            var time = timeFrom(exact.toLocalTime());
-            if (time.isPresent()) {
-                return Optional.of(day.atTime(time.get()));
+        var earliest = END;
+        for (var i = 0; i < translation.terms().size(); i++) {
+            var expression = expressions().get(i);
+            var filter = translation.terms().get(i).filter();
+            var match = next(expression, from);
+            while (match.isBefore(earliest) && !filter.test(match.toLocalDate())) {
+                match = next(expression, match.toLocalDate().plusDays(1).atStartOfDay());
             }
+            earliest = match.isBefore(earliest) ? match : earliest;
         }
-        return dayFrom(day.plusDays(1))
-                .map(next -> next.atTime(timeFrom(LocalTime.MIN).orElseThrow()));
+        return Optional.of(earliest).filter(END::isAfter);
     }
 
-    private Optional<LocalDate> dayFrom(LocalDate from) {
-        var day = from;
-        while (day.getYear() <= YEAR_MAX) {
-            if (!days.fitsYear(day.getYear())) {
-                day = LocalDate.of(day.getYear() + 1, 1, 1);
-            } else if (!days.fitsMonth(day)) {
-                day = day.withDayOfMonth(1).plusMonths(1);
-            } else if (days.fits(day)) {
-                return Optional.of(day);
-            } else {
-                day = day.plusDays(1);
-            }
-        }
-        return Optional.empty();
+    private static LocalDateTime next(CronExpression expression, LocalDateTime from) {
+        // Quartz searches strictly after the given time, in whole seconds.
+        var before = (from.isBefore(START) ? START : from).minusNanos(1);
+        var after = Date.from(before.truncatedTo(ChronoUnit.SECONDS).toInstant(ZoneOffset.UTC));
+        var match = expression.getTimeAfter(after);
+        return match == null ? END : LocalDateTime.ofInstant(match.toInstant(), ZoneOffset.UTC);
     }
 
-    private Optional<LocalTime> timeFrom(LocalTime from) {
-        var hour = hours.from(from.getHour());
-        if (hour.isEmpty()) {
-            return Optional.empty();
+    private List<CronExpression> expressions() {
+        var parsed = expressions;
+        if (parsed == null) {
+            parsed = translation.terms().stream().map(term -> inUtc(term.expression())).toList();
+            expressions = parsed;
         }
-        if (hour.getAsInt() == from.getHour()) {
-            var minute = minutes.from(from.getMinute());
-            if (minute.isPresent() && minute.getAsInt() == from.getMinute()) {
-                var second = seconds.from(from.getSecond());
-                if (second.isPresent()) {
-                    return Optional.of(from.withSecond(second.getAsInt()));
-                }
-                minute = minutes.from(from.getMinute() + 1);
-            }
-            if (minute.isPresent()) {
-                return Optional.of(
-                        LocalTime.of(from.getHour(), minute.getAsInt(), seconds.first()));
-            }
-            hour = hours.from(from.getHour() + 1);
+        return parsed;
+    }
+
+    private static CronExpression inUtc(String text) {
+        try {
+            var expression = new CronExpression(text);
+            expression.setTimeZone(TimeZone.getTimeZone(ZoneOffset.UTC));
+            return expression;
+        } catch (ParseException e) {
+            throw new IllegalArgumentException("invalid cron expression: " + e.getMessage(), e);
         }
-        return hour.isEmpty()
-                ? Optional.empty()
-                : Optional.of(LocalTime.of(hour.getAsInt(), minutes.first(), seconds.first()));
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof Cron cron && text.equals(cron.text);
+    }
+
+    @Override
+    public int hashCode() {
+        return text.hashCode();
     }
 
     @Override

@@ -8,21 +8,20 @@ import java.time.temporal.ChronoUnit;
 import java.time.zone.ZoneOffsetTransition;
 import java.util.Optional;
 
-/// When something is due: a cron expression by the clocks of a time zone. Each moment at which it
-/// is due is a slot.
+/// A cron expression in a time zone. Each instant that it matches is called a slot.
 ///
-/// Where clocks are put forward, whatever was due in the hour that does not exist is due once, at
-/// the moment after it. Where they are put back, what is due in the hour that comes twice is due
-/// the first time; an expression that runs in every hour of the day runs in both.
+/// When clocks move forward, all slots in the skipped hour run once, immediately after it. When
+/// clocks move back, slots in the repeated hour run only the first time, unless the expression
+/// matches every hour of the day.
 public record CronSchedule(Cron cron, ZoneId zone) {
     private static final Duration LOOK_BACK_FIRST = Duration.ofMinutes(1);
 
-    /// The first slot after a moment; empty when there is none up to the end of the year 2099.
-    public Optional<Instant> nextAfter(Instant moment) {
-        return from(moment.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1));
+    /// Returns the first slot after an instant, or empty if there is none before the year 2100.
+    public Optional<Instant> nextAfter(Instant instant) {
+        return from(instant.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1));
     }
 
-    /// The last slot that is neither after `now` nor at or before `after`.
+    /// Returns the last slot that is after `after` and not after `now`.
     public Optional<Instant> latest(Instant after, Instant now) {
         var first = nextAfter(after);
         if (first.isEmpty() || first.get().isAfter(now)) {
@@ -47,8 +46,8 @@ public record CronSchedule(Cron cron, ZoneId zone) {
         return last;
     }
 
-    /// Between two transitions local time and instants go side by side, so each such stretch is
-    /// searched on its own.
+    /// Searches each period between two offset transitions separately, because local time maps to
+    /// instants one-to-one only within such a period.
     private Optional<Instant> from(Instant begin) {
         var rules = zone.getRules();
         var from = begin;

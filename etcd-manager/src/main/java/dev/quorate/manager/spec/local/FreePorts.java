@@ -3,6 +3,7 @@ package dev.quorate.manager.spec.local;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -18,32 +19,32 @@ import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
 import java.util.regex.Pattern;
 
-/// Ports of this machine that nobody listens on now, outside the range from which the kernel takes
-/// ports for outgoing connections: there, any connection could take a stopped member's port.
+/// Finds unused ports on this machine outside the kernel's ephemeral range. Inside that range, an
+/// outgoing connection could take a stopped member's port.
 public final class FreePorts implements PortChooser {
     private static final Path EPHEMERAL_RANGE = Path.of("/proc/sys/net/ipv4/ip_local_port_range");
 
-    /// Where the range begins on most kernels.
+    /// The start of the ephemeral range on most kernels.
     private static final int EPHEMERAL_FIRST = 32_768;
 
     private static final int EPHEMERAL_LAST = 60_999;
     private static final int PREFERRED_FIRST = 23_790;
 
-    /// Below, only root may listen.
+    /// Lower ports require root.
     private static final int UNPRIVILEGED_FIRST = 1_024;
 
     private static final Pattern RANGE = Pattern.compile("\\s*([0-9]{1,5})\\s+([0-9]{1,5})\\s*");
     private static final Pattern PORT = Pattern.compile("[0-9]{1,5}");
     private static final int PORT_LAST = 65_535;
 
-    /// Where two homes begin is at least so many ports apart, or the same.
-    private static final int PORTS_PER_HOME = 64;
+    /// The spacing of the starting ports for different state directories.
+    private static final int PORTS_PER_STATE_DIR = 64;
 
     private final Path ephemeralRange;
     private final IntPredicate free;
     private final IntUnaryOperator begin;
 
-    /// @param begin the first port to look at, given the last one below the ephemeral range
+    /// @param begin returns the first port to try, given the last port below the ephemeral range
     private FreePorts(Path ephemeralRange, IntPredicate free, IntUnaryOperator begin) {
         this.ephemeralRange = ephemeralRange;
         this.free = free;
@@ -54,22 +55,24 @@ public final class FreePorts implements PortChooser {
         this(ephemeralRange, free, _ -> PREFERRED_FIRST);
     }
 
-    /// Another home may have chosen ports on which nobody listens: its members are not started yet,
-    /// or stopped. What it has chosen cannot be known here, so each home begins at another place.
-    public static FreePorts of(Path home) {
-        var spread = home.toString().hashCode();
+    /// Returns a chooser whose starting port depends on the state directory. Another state
+    /// directory may own ports that look free because its members are not running, and different
+    /// starting ports make such a collision unlikely.
+    public static FreePorts of(Path stateDir) {
+        var spread = stateDir.toString().hashCode();
         return new FreePorts(
                 EPHEMERAL_RANGE,
                 FreePorts::canListen,
                 last -> {
-                    var places = Math.max(1, (last - PREFERRED_FIRST) / PORTS_PER_HOME);
-                    return PREFERRED_FIRST + Math.floorMod(spread, places) * PORTS_PER_HOME;
+                    var places = Math.max(1, (last - PREFERRED_FIRST) / PORTS_PER_STATE_DIR);
+                    return PREFERRED_FIRST + Math.floorMod(spread, places) * PORTS_PER_STATE_DIR;
                 });
     }
 
-    /// As [#of], but it begins at a port that a person has named.
+    /// Returns a chooser that starts at a port that the user specified.
     ///
-    /// @param first from 1024 up to the ephemeral range; [#choose] refuses others as bad input
+    /// @param first from 1024 up to the ephemeral range; [#choose] rejects other values as bad
+    ///   input
     public static FreePorts from(String first) {
         return new FreePorts(EPHEMERAL_RANGE, FreePorts::canListen, last -> named(first, last));
     }
@@ -84,10 +87,10 @@ public final class FreePorts implements PortChooser {
         throw new OperatorException(
                 Failure.BAD_INPUT,
                 ErrorCode.FIRST_PORT_INVALID,
-                "QUORATE_FIRST_PORT is '%s', which is no port from %d to %d"
+                "QUORATE_FIRST_PORT is '%s', but must be a port from %d to %d"
                         .formatted(first, UNPRIVILEGED_FIRST, last - 1),
-                "nothing was created or changed",
-                "set it to one of these, for example 24000, or unset it");
+                "Nothing was changed.",
+                "export QUORATE_FIRST_PORT=24000  # or unset it");
     }
 
     private record Range(int first, int last) {}
@@ -113,19 +116,19 @@ public final class FreePorts implements PortChooser {
         throw new OperatorException(
                 Failure.FAILED,
                 ErrorCode.PORTS_EXHAUSTED,
-                "%d pairs of free ports are needed on 127.0.0.1 and %d were found"
-                        .formatted(pairs, chosen.size()),
-                "nothing was created or changed",
-                "stop programs that listen, or destroy a local cluster that is no longer used:"
-                        + " quorate cluster list");
+                "not enough free ports on 127.0.0.1: need %s, found %d"
+                        .formatted(Text.count(pairs, "pair"), chosen.size()),
+                "Nothing was changed.",
+                "quorate cluster list  # destroy an unused local cluster, or stop other programs"
+                        + " that use ports");
     }
 
     private boolean usable(int port, Set<Integer> claimed) {
         return !claimed.contains(port) && free.test(port);
     }
 
-    /// First the ports from 23790 up to the ephemeral range, beginning where the home begins and
-    /// going round, then those below, then those above it.
+    /// Returns the ranges in search order: from 23790 up to the ephemeral range (wrapping around at
+    /// the starting port), then lower ports, then ports above the ephemeral range.
     private List<Range> ranges(Range ephemeral) {
         var below = Math.min(ephemeral.first() - 1, PORT_LAST);
         var first = begin.applyAsInt(below);
@@ -138,19 +141,20 @@ public final class FreePorts implements PortChooser {
     }
 
     private Range ephemeral() throws IOException {
-        // A kernel setting gives all of itself to the first read and nothing to a second; the
-        // buffered reader makes that first one large enough.
+        // A sysctl file returns data only on the first read. The buffered reader makes that read
+        // large enough.
         try (var setting = Files.newBufferedReader(ephemeralRange)) {
             var range = RANGE.matcher(String.valueOf(setting.readLine()));
             if (range.matches()) {
                 var set =
                         new Range(
                                 Integer.parseInt(range.group(1)), Integer.parseInt(range.group(2)));
-                // On some machines all ports are in it, and members must have theirs all the same.
-                return outside(set) < PORTS_PER_HOME ? USUAL : set;
+                // On some machines the ephemeral range covers all ports, but members still need
+                // some.
+                return outside(set) < PORTS_PER_STATE_DIR ? USUAL : set;
             }
         } catch (NoSuchFileException noSuchKernelSetting) {
-            // The usual range is assumed below.
+            // Fall back to the usual range.
         }
         return USUAL;
     }
@@ -162,7 +166,7 @@ public final class FreePorts implements PortChooser {
 
     private static boolean canListen(int port) {
         try (var socket = new ServerSocket()) {
-            // As etcd does; without it the port of a member that was stopped just now is refused.
+            // etcd sets this too. Without it, the port of a member that just stopped looks busy.
             socket.setReuseAddress(true);
             socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
             return true;

@@ -34,31 +34,31 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Makes specifications of clusters whose members all run on this machine.
+/// Generates specs for clusters whose members all run on this machine.
 public final class LocalClusterSpec {
-    /// Of every host that is made here.
+    /// The address of every generated host.
     public static final String ADDRESS = "127.0.0.1";
 
     private static final String NAME_PREFIX = "local-";
     private static final Pattern NUMBERED = Pattern.compile(NAME_PREFIX + "([1-9][0-9]{0,5})");
     private static final Set<Integer> MEMBERS = Set.of(1, 3, 5, 7);
 
-    /// By default etcd keeps every revision, until its quota is reached and it takes no more
-    /// writes. Few clients compact by themselves, as Kubernetes does.
+    /// By default etcd keeps every revision until it reaches its quota and rejects writes. Few
+    /// clients other than Kubernetes run compaction themselves.
     private static final Map<String, String> COMPACTION =
             Map.of("auto-compaction-mode", "periodic", "auto-compaction-retention", "12h");
 
     private final PortChooser ports;
     private final Set<Integer> claimed;
 
-    /// @param claimed ports that other clusters of this machine own, though nobody may listen on
-    ///   them now; see [#portsOf]
+    /// @param claimed ports that belong to other clusters on this machine, even if unused now; see
+    ///   [#portsOf]
     public LocalClusterSpec(PortChooser ports, Set<Integer> claimed) {
         this.ports = ports;
         this.claimed = Set.copyOf(claimed);
     }
 
-    /// The ports that clusters own.
+    /// Returns all client and peer ports of the clusters.
     public static Set<Integer> portsOf(Collection<ClusterSpec> clusters) {
         return clusters.stream()
                 .flatMap(cluster -> cluster.hosts().stream())
@@ -66,21 +66,20 @@ public final class LocalClusterSpec {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /// A new cluster with hosts `local-1` to `local-N`, one per member, and defaults otherwise: it
-    /// forgets revisions after half a day, it is archived, a snapshot is taken each hour, and a
-    /// tenth of them is verified each day.
+    /// Returns a spec with hosts `local-1` to `local-N`, one per member. It enables compaction
+    /// after 12 hours, archiving, hourly snapshots and daily verification of 10% of the backups.
     ///
     /// @param members 1, 3, 5 or 7
-    /// @param dataBase absolute; each host's data directory lies in it and is called like the host
-    /// @throws OperatorException (bad input) when name, number or directory do not do
+    /// @param dataBase the absolute parent of the data directories, which are named after the hosts
+    /// @throws OperatorException (bad input) if the name, member count or directory is invalid
     public ClusterSpec create(String name, int members, EtcdVersion version, Path dataBase)
             throws IOException {
         checkName(name);
         if (!MEMBERS.contains(members)) {
             throw invalid(
                     ErrorCode.MEMBERS_INVALID,
-                    "a cluster of %d members cannot be created".formatted(members),
-                    "create it with --local 1, 3, 5 or 7");
+                    "cannot create a cluster with %d members".formatted(members),
+                    "use --local 1, 3, 5 or 7");
         }
         return new ClusterSpec(
                 name,
@@ -93,24 +92,23 @@ public final class LocalClusterSpec {
                 new BackupSettings(
                         Optional.empty(),
                         List.of(),
-                        Optional.of(due("0 * * * *")),
+                        Optional.of(schedule("0 * * * *")),
                         Optional.of(BackupDecoder.FLUSH_DEFAULT),
                         BackupDecoder.RETENTION_DEFAULT,
                         Optional.of(
                                 new VerificationSettings(
-                                        due("30 4 * * *"), ScheduleDecoder.SHARE_DEFAULT))),
+                                        schedule("30 4 * * *"), ScheduleDecoder.SHARE_DEFAULT))),
                 ObjectiveSettings.NONE,
                 Optional.empty());
     }
 
-    private static CronSchedule due(String cron) {
+    private static CronSchedule schedule(String cron) {
         return new CronSchedule(Cron.parse(cron), ScheduleDecoder.ZONE_DEFAULT);
     }
 
-    /// The same cluster with more hosts on this machine, numbered on from the highest there is; the
-    /// number of members stays.
+    /// Returns a copy with additional local hosts, numbered after the highest existing one. The
+    /// member count is unchanged.
     ///
-    /// @param count how many hosts to add
     /// @param dataBase as for [#create]
     public ClusterSpec withMoreLocalHosts(ClusterSpec spec, int count, Path dataBase)
             throws IOException {
@@ -156,7 +154,7 @@ public final class LocalClusterSpec {
         } catch (IllegalArgumentException e) {
             throw invalid(
                     ErrorCode.NAME_INVALID,
-                    "the name of the cluster does not do: " + e.getMessage(),
+                    "invalid cluster name: " + e.getMessage(),
                     DnsLabel.REMEDY);
         }
     }
@@ -167,13 +165,14 @@ public final class LocalClusterSpec {
         } catch (IllegalArgumentException e) {
             throw invalid(
                     ErrorCode.DATA_DIR_INVALID,
-                    "members' data cannot be kept here: " + e.getMessage(),
-                    "set QUORATE_HOME to a directory with a plain absolute path");
+                    "invalid data directory: " + e.getMessage(),
+                    "set QUORATE_HOME to an absolute path without spaces or special characters,"
+                            + " outside system directories");
         }
     }
 
     private static OperatorException invalid(ErrorCode code, String problem, String remedy) {
         return new OperatorException(
-                Failure.BAD_INPUT, code, problem, "nothing was created or changed", remedy);
+                Failure.BAD_INPUT, code, problem, "Nothing was changed.", remedy);
     }
 }

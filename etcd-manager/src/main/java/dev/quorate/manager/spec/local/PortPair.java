@@ -1,7 +1,4 @@
 package dev.quorate.manager.spec.local;
 
-/// The two ports of a member.
-///
-/// @param client 1 to 65535
-/// @param peer 1 to 65535, other than `client`
+/// The client port and peer port of a member.
 public record PortPair(int client, int peer) {}

@@ -3,9 +3,7 @@ package dev.quorate.manager.spec.value;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/// An amount of data, as people write it: `8GiB`, `512MiB` or plain bytes.
-///
-/// @param bytes not negative
+/// A non-negative size in spec syntax: `8GiB`, `512MiB` or a number of bytes.
 public record ByteSize(long bytes) {
     private static final Pattern PLAIN = Pattern.compile("0|[1-9][0-9]*");
     private static final Pattern WITH_UNIT = Pattern.compile("(0|[1-9][0-9]*)(KiB|MiB|GiB|TiB)");
@@ -13,13 +11,13 @@ public record ByteSize(long bytes) {
 
     public ByteSize {
         if (bytes < 0) {
-            throw new IllegalArgumentException("a size is not negative: " + bytes);
+            throw new IllegalArgumentException("size must not be negative: " + bytes);
         }
     }
 
-    /// Reads a whole number of `KiB`, `MiB`, `GiB`, `TiB` or bytes.
+    /// Parses a whole number of `KiB`, `MiB`, `GiB`, `TiB` or bytes.
     ///
-    /// @throws IllegalArgumentException with what is wrong
+    /// @throws IllegalArgumentException if the text is not a valid size
     public static ByteSize parse(String text) {
         try {
             if (PLAIN.matcher(text).matches()) {
@@ -36,14 +34,14 @@ public record ByteSize(long bytes) {
         var similar = OTHER_UNIT.matcher(text);
         if (similar.matches()) {
             throw new IllegalArgumentException(
-                    "%s is not a size: its unit would be %siB, a power of 1024"
+                    "%s is not a valid size: the unit must be %siB (a power of 1024), without a space"
                             .formatted(
                                     Excerpt.of(text), similar.group(2).toUpperCase(Locale.ROOT)));
         }
-        throw new IllegalArgumentException(Excerpt.of(text) + " is not a size");
+        throw new IllegalArgumentException(Excerpt.of(text) + " is not a valid size");
     }
 
-    /// The shortest text that [#parse] reads as this size.
+    /// Returns the shortest text that [#parse] reads as this size.
     @Override
     public String toString() {
         for (var name : new String[] {"TiB", "GiB", "MiB", "KiB"}) {

@@ -4,11 +4,10 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Set;
 
-/// The directory of a member's data: absolute, written in its shortest form, and nobody else's.
-///
-/// @param path absolute and normalized
+/// A member's data directory: an absolute, normalized path that is not a system or shared
+/// directory.
 public record DataDirectory(Path path) {
-    /// The system's own trees; in `/run`, `/dev` and `/proc` data would not outlive a reboot.
+    /// Top-level system directories. Data in `/run`, `/dev` and `/proc` would not survive a reboot.
     private static final Set<String> SYSTEM_TREES =
             Set.of(
                     "bin", "boot", "dev", "etc", "lib", "lib32", "lib64", "libx32", "proc", "run",
@@ -32,17 +31,17 @@ public record DataDirectory(Path path) {
                     Path.of("/var/spool"),
                     Path.of("/var/tmp"));
 
-    /// Units, shells and etcd's own arguments give these a meaning.
+    /// Characters with a special meaning in systemd units, shells or etcd's arguments.
     private static final String SPECIAL = "%$\\\"'`";
 
     private static final int LENGTH_MAX = 1_024;
 
-    /// @throws IllegalArgumentException with what is wrong
+    /// @throws IllegalArgumentException if the path is not allowed
     public static DataDirectory parse(String text) {
         refuseOddCharacters(text);
         if (text.startsWith("~")) {
             throw new IllegalArgumentException(
-                    Excerpt.of(text) + " begins with ~, which is not expanded here");
+                    Excerpt.of(text) + " starts with ~, which is not expanded");
         }
         var path = pathOf(text);
         if (!path.isAbsolute()) {
@@ -51,25 +50,25 @@ public record DataDirectory(Path path) {
         var normalized = path.normalize();
         if (!normalized.toString().equals(text)) {
             throw new IllegalArgumentException(
-                    "%s is a roundabout way to write %s"
+                    "%s is not normalized (expected %s)"
                             .formatted(Excerpt.of(text), Excerpt.of(normalized.toString())));
         }
         refuseForeign(path);
         return new DataDirectory(path);
     }
 
-    /// Whether one of both lies within the other, or is it.
+    /// Returns true if the paths are equal or one contains the other.
     public boolean overlaps(Path other) {
         return path.startsWith(other) || other.startsWith(path);
     }
 
     private static void refuseOddCharacters(String text) {
         if (text.isEmpty()) {
-            throw new IllegalArgumentException("the directory is empty");
+            throw new IllegalArgumentException("the path is empty");
         }
         if (text.length() > LENGTH_MAX) {
             throw new IllegalArgumentException(
-                    "%s has more than %d characters".formatted(Excerpt.of(text), LENGTH_MAX));
+                    "%s is longer than %d characters".formatted(Excerpt.of(text), LENGTH_MAX));
         }
         var odd =
                 text.codePoints()
@@ -79,7 +78,7 @@ public record DataDirectory(Path path) {
                                         || SPECIAL.indexOf(each) >= 0);
         if (odd) {
             throw new IllegalArgumentException(
-                    "%s has spaces, invisible characters or one of %s"
+                    "%s contains spaces, invisible characters or one of %s"
                             .formatted(Excerpt.of(text), String.join(" ", SPECIAL.split(""))));
         }
     }
@@ -88,23 +87,22 @@ public record DataDirectory(Path path) {
         try {
             return Path.of(text);
         } catch (InvalidPathException e) {
-            throw new IllegalArgumentException(
-                    Excerpt.of(text) + " is not a path on this machine", e);
+            throw new IllegalArgumentException(Excerpt.of(text) + " is not a valid path", e);
         }
     }
 
     private static void refuseForeign(Path path) {
         if (path.getNameCount() == 0) {
-            throw new IllegalArgumentException("'/' is the whole file system");
+            throw new IllegalArgumentException("'/' is the file system root");
         }
         if (SYSTEM_TREES.contains(path.getName(0).toString())) {
             throw new IllegalArgumentException(
-                    "%s belongs to the system".formatted(Excerpt.of(path.toString())));
+                    "%s is reserved for the system".formatted(Excerpt.of(path.toString())));
         }
         var home = path.getNameCount() == 2 && path.startsWith("/home");
         if (SHARED.contains(path) || home || path.startsWith("/var/run")) {
             throw new IllegalArgumentException(
-                    "%s is shared with others".formatted(Excerpt.of(path.toString())));
+                    "%s is a shared directory".formatted(Excerpt.of(path.toString())));
         }
     }
 }

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/// A word that somebody typed and that is almost one of those that were possible.
+/// Suggests valid words that are close to a mistyped one.
 public record DidYouMean(String typed) {
     private static final int LENGTH_MAX = 60;
 
@@ -14,7 +14,7 @@ public record DidYouMean(String typed) {
         return closest(possible, 1).stream().findFirst();
     }
 
-    /// At most `limit` words, the closest first.
+    /// Returns at most `limit` words, closest first.
     public List<String> closest(Collection<String> possible, int limit) {
         if (typed.length() > LENGTH_MAX) {
             return List.of();
@@ -26,8 +26,8 @@ public record DidYouMean(String typed) {
                 .toList();
     }
 
-    /// Letters to insert, delete, replace or swap with their neighbour; case, hyphens and
-    /// underscores do not count.
+    /// Returns the edit distance (insertions, deletions, substitutions and transpositions),
+    /// ignoring case, hyphens and underscores.
     private int distance(String word) {
         var from = folded(typed);
         var to = folded(word);

@@ -5,10 +5,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// A length of time, as people write it: one whole number and one unit, such as `100ms`, `90d` or
-/// `10y`. A day has 24 hours, a year 365 days.
+/// A duration in spec syntax: one whole number and one unit, such as `100ms`, `90d` or `10y`. A day
+/// is 24 hours and a year is 365 days.
 ///
-/// @param duration 0 to 10,000 years, a whole number of milliseconds
+/// @param duration 0 to 10,000 years, in whole milliseconds
 public record DurationText(Duration duration) {
     private static final Pattern TEXT = Pattern.compile("(0|[1-9][0-9]{0,14})(ms|s|m|h|d|w|y)");
 
@@ -31,18 +31,18 @@ public record DurationText(Duration duration) {
         }
         if (duration.isNegative() || !duration.truncatedTo(ChronoUnit.MILLIS).equals(duration)) {
             throw new IllegalArgumentException(
-                    "neither negative nor finer than milliseconds: " + duration);
+                    "duration must be non-negative and in whole milliseconds: " + duration);
         }
     }
 
-    /// Reads one whole number with one of the units `ms`, `s`, `m`, `h`, `d`, `w`, `y`.
+    /// Parses a whole number with one of the units `ms`, `s`, `m`, `h`, `d`, `w`, `y`.
     ///
-    /// @throws IllegalArgumentException with what is wrong
+    /// @throws IllegalArgumentException if the text is not a valid duration
     public static DurationText parse(String text) {
         var parts = TEXT.matcher(text);
         if (!parts.matches()) {
             throw new IllegalArgumentException(
-                    Excerpt.of(text) + " is not a length of time: " + whatIsWrong(text));
+                    Excerpt.of(text) + " is not a valid duration: " + problem(text));
         }
         var count = Long.parseLong(parts.group(1));
         var unit = length(parts.group(2));
@@ -52,7 +52,7 @@ public record DurationText(Duration duration) {
         return new DurationText(unit.multipliedBy(count));
     }
 
-    /// The shortest text that [#parse] reads as this length of time.
+    /// Returns the shortest text that [#parse] reads as this duration.
     @Override
     public String toString() {
         if (duration.isZero()) {
@@ -81,7 +81,7 @@ public record DurationText(Duration duration) {
         };
     }
 
-    private static String whatIsWrong(String text) {
+    private static String problem(String text) {
         if (text.matches("[0-9]+")) {
             return "the unit is missing";
         }
@@ -89,8 +89,8 @@ public record DurationText(Duration duration) {
             return "it is negative";
         }
         if (text.matches("([0-9]+[a-z]+){2,}")) {
-            return "only one number and one unit are read";
+            return "only one number and one unit are allowed";
         }
-        return "a whole number and one of ms, s, m, h, d, w, y without a space";
+        return "expected a whole number followed by ms, s, m, h, d, w or y, without a space";
     }
 }

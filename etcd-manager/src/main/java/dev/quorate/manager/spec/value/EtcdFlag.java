@@ -4,10 +4,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// A flag of etcd that a specification may give. Whether a version has it is not known here; that
-/// version's own help tells.
+/// An etcd flag that a spec is allowed to set. [FlagNames] checks that an etcd version supports it.
 ///
-/// @param name without dashes before it
+/// @param name the name without leading dashes
 public record EtcdFlag(String name) {
     public static final EtcdFlag HEARTBEAT_INTERVAL = new EtcdFlag("heartbeat-interval");
     public static final EtcdFlag ELECTION_TIMEOUT = new EtcdFlag("election-timeout");
@@ -16,62 +15,61 @@ public record EtcdFlag(String name) {
     private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9]*(-[a-z0-9]+)*");
     private static final Pattern MILLIS = Pattern.compile("0|[1-9][0-9]{0,8}");
 
-    private static final List<Owned> OWNED =
+    private static final List<Reserved> RESERVED =
             List.of(
-                    new Owned("name", "a member is called like its host"),
-                    new Owned("data-dir|wal-dir", "the place of the data is dataDir"),
-                    new Owned(
+                    new Reserved("name", "Quorate assigns member names"),
+                    new Reserved("data-dir|wal-dir", "the data directory is set by dataDir"),
+                    new Reserved(
                             "initial-(cluster|advertise).*|discovery.*|force-new-cluster",
-                            "who is a member is decided by safe steps"),
-                    new Owned(
+                            "Quorate manages cluster membership"),
+                    new Reserved(
                             "(listen|advertise)-.*",
-                            "addresses follow from address, clientPort and peerPort"),
-                    new Owned(
+                            "URLs are derived from address, clientPort and peerPort"),
+                    new Reserved(
                             ".*cert.*|.*-ca-file|.*key-file|.*crl-file|.*auto-tls|.*-san-.*",
-                            "certificates are issued, checked and renewed for every member"),
-                    new Owned("quota-backend-bytes", "it is spec.etcd.quota"),
-                    new Owned("unsafe-no-fsync", "acknowledged writes would be lost in a crash"),
-                    new Owned(
+                            "Quorate manages TLS certificates"),
+                    new Reserved("quota-backend-bytes", "the quota is set by spec.etcd.quota"),
+                    new Reserved("unsafe-no-fsync", "acknowledged writes would be lost in a crash"),
+                    new Reserved(
                             "strict-reconfig-check",
-                            "without it a change of members can lose the quorum"),
-                    new Owned(
+                            "without this check, a membership change can lose quorum"),
+                    new Reserved(
                             "socket-reuse-.*",
-                            "a second process could take a member's port unnoticed"),
-                    new Owned("config-file", "etcd would ignore every other flag"),
-                    new Owned("logger|log-outputs", "a member's log goes to its own file"),
-                    new Owned("proxy.*|gateway|grpc-proxy", "a member is not a proxy"),
-                    new Owned("version|help|h", "etcd would print and end"));
+                            "a second process could bind a member's port unnoticed"),
+                    new Reserved("config-file", "etcd would ignore every other flag"),
+                    new Reserved("logger|log-outputs", "Quorate manages the member's log file"),
+                    new Reserved("proxy.*|gateway|grpc-proxy", "a member cannot run as a proxy"),
+                    new Reserved("version|help|h", "etcd would print a message and exit"));
 
-    private record Owned(Pattern flag, String reason) {
-        Owned(String flag, String reason) {
+    private record Reserved(Pattern flag, String reason) {
+        Reserved(String flag, String reason) {
             this(Pattern.compile(flag), reason);
         }
     }
 
-    /// Reads the name of a flag that a specification may give.
+    /// Parses a flag name.
     ///
-    /// @throws IllegalArgumentException with what is wrong
+    /// @throws IllegalArgumentException if the name is invalid or the flag is reserved
     public static EtcdFlag parse(String name) {
         if (name.startsWith("-")) {
             throw new InvalidValueException(
-                    Excerpt.of(name) + " begins with a dash", "write the name alone");
+                    Excerpt.of(name) + " starts with a dash", "remove the leading dashes");
         }
         if (!NAME.matcher(name).matches()) {
             throw new InvalidValueException(
-                    Excerpt.of(name) + " is not the name of a flag",
-                    "write it as etcd --help does, for example heartbeat-interval");
+                    Excerpt.of(name) + " is not a valid flag name",
+                    "use the name from etcd --help, for example heartbeat-interval");
         }
-        ownedBecause(name)
+        reservedBecause(name)
                 .ifPresent(reason -> {
-                    throw new InvalidValueException(
-                            "is not to be set by hand: " + reason, "remove it");
+                    throw new InvalidValueException("cannot be set: " + reason, "remove the flag");
                 });
         return new EtcdFlag(name);
     }
 
-    /// Reads a value into the form that etcd takes.
+    /// Converts a value to etcd's format.
     ///
-    /// @throws IllegalArgumentException with what is wrong
+    /// @throws IllegalArgumentException if the value is invalid
     public String value(String text) {
         if (isInterval()) {
             return Long.toString(millis(text));
@@ -83,16 +81,16 @@ public record EtcdFlag(String name) {
         }
         if (!text.codePoints().allMatch(Excerpt::isVisible)) {
             throw new IllegalArgumentException(
-                    Excerpt.of(text) + " has control or invisible characters");
+                    Excerpt.of(text) + " contains control or invisible characters");
         }
         if (text.indexOf('%') >= 0 || !text.equals(text.strip())) {
             throw new IllegalArgumentException(
-                    Excerpt.of(text) + " has a percent sign, or spaces at its ends");
+                    Excerpt.of(text) + " contains a percent sign, or leading or trailing spaces");
         }
         return text;
     }
 
-    /// How [#value] was most probably written by a person.
+    /// Converts a result of [#value] back to spec syntax.
     public String readable(String value) {
         return isInterval() ? value + "ms" : value;
     }
@@ -101,11 +99,11 @@ public record EtcdFlag(String name) {
         return equals(HEARTBEAT_INTERVAL) || equals(ELECTION_TIMEOUT);
     }
 
-    private static Optional<String> ownedBecause(String name) {
+    private static Optional<String> reservedBecause(String name) {
         var stable = name.replaceFirst("^experimental-", "");
-        return OWNED.stream()
-                .filter(owned -> owned.flag().matcher(stable).matches())
-                .map(Owned::reason)
+        return RESERVED.stream()
+                .filter(reserved -> reserved.flag().matcher(stable).matches())
+                .map(Reserved::reason)
                 .findFirst();
     }
 

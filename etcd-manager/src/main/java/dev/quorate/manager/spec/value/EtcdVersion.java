@@ -4,18 +4,14 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// A version of etcd, and the facts about etcd's behaviour that depend on it.
-///
-/// @param major not negative
-/// @param minor not negative
-/// @param patch not negative
+/// An etcd version and the behavior that depends on it.
 public record EtcdVersion(int major, int minor, int patch) implements Comparable<EtcdVersion> {
-    /// The oldest version that is run here; older ones lack fixes without which a crash loses data.
+    /// Older versions lack fixes for data loss after a crash.
     public static final EtcdVersion OLDEST_SUPPORTED = new EtcdVersion(3, 4, 23);
 
-    /// What a new cluster runs when nobody says otherwise: the newest known patch of 3.6. That line
-    /// has the restore tool with revision bump, learners that join while a voter is down, and a way
-    /// to 3.7; 3.7 itself is too young to be chosen unasked.
+    /// The default for new clusters: the newest known 3.6 patch. 3.6 can bump the revision on
+    /// restore, can add a learner while a voter is down, and can be upgraded to 3.7, which is too
+    /// new to be the default.
     public static final EtcdVersion DEFAULT = new EtcdVersion(3, 6, 16);
 
     private static final int MINOR_MAX = 7;
@@ -32,14 +28,14 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
     public EtcdVersion {
         if (major < 0 || minor < 0 || patch < 0) {
             throw new IllegalArgumentException(
-                    "version numbers are not negative: %d.%d.%d".formatted(major, minor, patch));
+                    "version numbers must not be negative: %d.%d.%d"
+                            .formatted(major, minor, patch));
         }
     }
 
-    /// Reads a version that a person wants to run: all three numbers, no prefix, no suffix, within
-    /// the supported range.
+    /// Parses a supported version from user input: three numbers with no prefix or suffix.
     ///
-    /// @throws IllegalArgumentException with what is wrong and what to write instead
+    /// @throws IllegalArgumentException with the problem and a suggestion
     public static EtcdVersion parse(String text) {
         var full = FULL.matcher(text);
         if (!full.matches()) {
@@ -49,7 +45,7 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
         var version = of(full.group(1), full.group(2), full.group(3));
         if (!version.supported()) {
             throw new IllegalArgumentException(
-                    "etcd %s is not supported: choose one from %s to %d.%d.x, for example %s"
+                    "etcd %s is not supported: use %s to %d.%d.x, for example %s"
                             .formatted(
                                     version,
                                     OLDEST_SUPPORTED,
@@ -60,8 +56,8 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
         return version;
     }
 
-    /// Reads a version that an etcd or one of its tools reports about itself, supported or not. A
-    /// suffix such as `-rc.1` is left out: a pre-release behaves like the version it leads to.
+    /// Parses a version that etcd or one of its tools reports, supported or not. A suffix such as
+    /// `-rc.1` is dropped, because a pre-release behaves like its release.
     public static Optional<EtcdVersion> reported(String text) {
         var reported = REPORTED.matcher(text);
         return reported.matches()
@@ -69,17 +65,17 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
                 : Optional.empty();
     }
 
-    /// Whether this version may run a member: 3.4.23 to 3.7.x.
+    /// Returns true for versions that may run a member: 3.4.23 to 3.7.x.
     public boolean supported() {
         return major == DEFAULT.major && minor <= MINOR_MAX && compareTo(OLDEST_SUPPORTED) >= 0;
     }
 
-    /// The newest known patch of this version's line, as a suggestion.
+    /// Returns the newest known patch of this minor version, for suggestions.
     public EtcdVersion newestKnownOfLine() {
         return newestKnown(minor);
     }
 
-    /// Why no member should be brought to this version, when its defects lose or corrupt data.
+    /// Returns the reason not to run this version, if it has bugs that lose or corrupt data.
     public Optional<String> refusedAsTarget() {
         if (!isLine(5) || patch > 5) {
             return Optional.empty();
@@ -87,43 +83,44 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
         return Optional.of(
                 switch (patch) {
                     case 0, 1, 2 ->
-                            "a crash under load can leave a member's data unlike the others'"
-                                    + " (fixed in 3.5.3)";
+                            "a crash under load can leave members with inconsistent data (fixed in"
+                                    + " 3.5.3)";
                     case 3, 4 ->
-                            "a cluster of one member can lose an acknowledged write in a crash"
+                            "a single-member cluster can lose an acknowledged write in a crash"
                                     + " (fixed in 3.5.5)";
                     default ->
-                            "a snapshot sent between members loses users and roles, and a crash in"
-                                    + " a defragmentation corrupts data (fixed in 3.5.6)";
+                            "a snapshot sent between members loses users and roles, and a crash"
+                                    + " during defragmentation corrupts data (fixed in 3.5.6)";
                 });
     }
 
-    /// Whether a learner is accepted while a voter is down, if a quorum of the grown cluster is
-    /// connected; older versions want every voter connected (server/etcdserver/server.go,
-    /// `mayAddMember`, since 3.5.30 and 3.6.11).
+    /// Returns true if etcd accepts a learner while a voter is down, provided that a quorum of the
+    /// enlarged cluster is connected. Older versions require all voters to be connected
+    /// (server/etcdserver/server.go, `mayAddMember`, since 3.5.30 and 3.6.11).
     public boolean addsLearnerWithAVoterDown() {
         return isLine(5) ? patch >= 30 : isLine(6) ? patch >= 11 : isAtLeast(3, 7, 0);
     }
 
-    /// Whether HashKV can be asked for at the very revision that history was compacted at; older
-    /// versions call it compacted (`mvcc/kvstore.go`, `hashByRev`).
+    /// Returns true if HashKV works at exactly the compaction revision. Older versions report that
+    /// revision as compacted (`mvcc/kvstore.go`, `hashByRev`).
     public boolean hashesAtCompactRevision() {
         return isLine(4) ? patch >= 27 : isLine(5) ? patch >= 10 : isAtLeast(3, 6, 0);
     }
 
-    /// Whether `etcdutl` exists and restores snapshots; before, `etcdctl` did.
+    /// Returns true if snapshots are restored with `etcdutl` rather than `etcdctl`.
     public boolean restoresWithEtcdutl() {
         return isAtLeast(3, 5, 0);
     }
 
-    /// Whether the member list can be asked for linearizably; 3.4 always answers from its own
+    /// Returns true if the member list can be read linearizably. 3.4 always answers from local
     /// state.
     public boolean listsMembersLinearizably() {
         return isAtLeast(3, 5, 0);
     }
 
-    /// Whether it starts on data of that one: of its own minor version or the one before. A storage
-    /// version from the future stops etcd at boot, and etcd knows no jump over a minor.
+    /// Returns true if this version can start on data from `other`, which must have the same or the
+    /// previous minor version. etcd refuses a newer storage version and cannot skip a minor
+    /// version.
     public boolean takesDataOf(EtcdVersion other) {
         return major == other.major && (minor == other.minor || minor == other.minor + 1);
     }
@@ -154,19 +151,19 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
     private static String suggestion(String text) {
         var prefixed = WITH_PREFIX.matcher(text);
         if (prefixed.matches() && FULL.matcher(prefixed.group(1)).matches()) {
-            return "write it without the v, as " + prefixed.group(1);
+            return "remove the v and use " + prefixed.group(1);
         }
         var shortened = WITHOUT_PATCH.matcher(text);
         if (shortened.matches()) {
-            return "write all three numbers, for example "
+            return "use all three numbers, for example "
                     + newestKnown(Integer.parseInt(shortened.group(2)));
         }
         var suffixed = REPORTED.matcher(text);
         if (suffixed.matches()) {
-            return "only released versions are run, for example "
+            return "only released versions are supported, for example "
                     + newestKnown(Integer.parseInt(suffixed.group(2)));
         }
-        return "write three numbers, for example " + DEFAULT;
+        return "use three numbers, for example " + DEFAULT;
     }
 
     private static EtcdVersion newestKnown(int minor) {

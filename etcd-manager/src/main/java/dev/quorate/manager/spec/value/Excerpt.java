@@ -2,8 +2,8 @@ package dev.quorate.manager.spec.value;
 
 import java.util.regex.Pattern;
 
-/// A piece of somebody's text, fit to be shown in a message: in quotes, invisible characters
-/// escaped, shortened, and without a password before an `@`.
+/// User input made safe for messages: quoted, truncated, with invisible characters escaped and
+/// credentials before an `@` masked.
 public record Excerpt(String text) {
     private static final int SHOWN_MAX = 60;
     private static final Pattern CREDENTIALS = Pattern.compile("[^\\s/@]{0,80}:[^\\s@]*+@");
@@ -12,7 +12,7 @@ public record Excerpt(String text) {
         return new Excerpt(text).toString();
     }
 
-    /// As [#toString], without the quotes.
+    /// Returns [#toString] without the quotes.
     public String unquoted() {
         var quoted = toString();
         return quoted.substring(1, quoted.lastIndexOf('\''));
@@ -20,19 +20,18 @@ public record Excerpt(String text) {
 
     @Override
     public String toString() {
-        var harmless = text.indexOf('@') < 0 ? text : CREDENTIALS.matcher(text).replaceAll("***@");
+        var masked = text.indexOf('@') < 0 ? text : CREDENTIALS.matcher(text).replaceAll("***@");
         var shown = new StringBuilder("'");
-        harmless.codePoints().limit(SHOWN_MAX).forEach(each -> append(shown, each));
+        masked.codePoints().limit(SHOWN_MAX).forEach(each -> append(shown, each));
         shown.append('\'');
-        var length = harmless.codePointCount(0, harmless.length());
+        var length = masked.codePointCount(0, masked.length());
         if (length > SHOWN_MAX) {
             shown.append("… (%d characters)".formatted(length));
         }
         return shown.toString();
     }
 
-    /// Whether a character can be seen for what it is, which control, direction, zero-width and odd
-    /// space characters cannot.
+    /// Returns false for control, bidirectional, zero-width and unusual space characters.
     public static boolean isVisible(int codePoint) {
         return switch (Character.getType(codePoint)) {
             case Character.CONTROL,

@@ -3,9 +3,9 @@ package dev.quorate.manager.spec.value;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// The flags that a version of etcd has, as its own help lists them.
+/// The flags that an etcd version lists in its `--help` output.
 ///
-/// @param names without the leading dashes
+/// @param names the names without leading dashes
 public record FlagNames(EtcdVersion version, Set<String> names) {
     private static final int SHOWN_MAX = 3;
     private static final String EXPERIMENTAL = "experimental-";
@@ -18,21 +18,21 @@ public record FlagNames(EtcdVersion version, Set<String> names) {
         return names.contains(flag.name());
     }
 
-    /// What to write instead of a flag that this version does not have.
+    /// Suggests a fix for a flag that this version does not have.
     ///
-    /// A flag that is no longer experimental, or still is, differs by its prefix alone (3.6 renamed
-    /// what 3.7 removed, server/embed/config.go).
+    /// Checks for the same flag with or without the `experimental-` prefix first (3.6 renamed the
+    /// flags that 3.7 removed, server/embed/config.go).
     public String remedyFor(EtcdFlag unknown) {
         var renamed =
                 unknown.name().startsWith(EXPERIMENTAL)
                         ? unknown.name().substring(EXPERIMENTAL.length())
                         : EXPERIMENTAL + unknown.name();
         if (names.contains(renamed)) {
-            return "etcd %s calls it %s".formatted(version, renamed);
+            return "in etcd %s the flag is named %s".formatted(version, renamed);
         }
         var near = new DidYouMean(unknown.name()).closest(names, SHOWN_MAX);
         return near.isEmpty()
-                ? "remove it; quorate etcd list shows where etcd %s is, and its --help lists the flags"
+                ? "remove the flag, or check the --help of etcd %s (quorate etcd list shows its path)"
                         .formatted(version)
                 : near.stream().collect(Collectors.joining(", or ", "did you mean ", "?"));
     }

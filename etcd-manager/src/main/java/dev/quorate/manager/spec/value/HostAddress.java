@@ -1,26 +1,24 @@
 package dev.quorate.manager.spec.value;
 
-import java.net.Inet4Address;
 import java.net.Inet6Address;
 import java.net.InetAddress;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// The address of a machine as a specification gives it: an IP address or a DNS name, nothing else.
-/// Whether the name resolves is not looked up.
+/// A host address in a spec: an IP address or a DNS name. Names are not resolved.
 ///
-/// @param text an IPv6 address without brackets
-/// @param ip the address where `text` is one, and empty where it is a name
+/// @param text the address; IPv6 without brackets
+/// @param ip the parsed address; empty for a DNS name
 public record HostAddress(String text, Optional<InetAddress> ip) {
     private static final int NAME_LENGTH_MAX = 253;
-    private static final Pattern LABEL = Pattern.compile("[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?");
+
     private static final Pattern NUMERIC = Pattern.compile("[0-9.]+");
-    private static final Pattern IPV4 =
-            Pattern.compile("(0|[1-9][0-9]{0,2})(\\.(0|[1-9][0-9]{0,2})){3}");
+
     private static final Pattern IPV6 = Pattern.compile("[0-9a-f:.]{2,45}");
     private static final Pattern WITH_PORT = Pattern.compile("(\\[.*]|[^:]+):[0-9]+");
 
-    /// @throws IllegalArgumentException with what is wrong
+    /// @throws IllegalArgumentException if the address is invalid
     public static HostAddress parse(String text) {
         refuseMoreThanAHost(text);
         if (text.indexOf(':') >= 0 || NUMERIC.matcher(text).matches()) {
@@ -28,12 +26,12 @@ public record HostAddress(String text, Optional<InetAddress> ip) {
         }
         if (!isName(text)) {
             throw new IllegalArgumentException(
-                    Excerpt.of(text) + " is neither an IP address nor a DNS name in lower case");
+                    Excerpt.of(text) + " is not an IP address or a lowercase DNS name");
         }
         return new HostAddress(text, Optional.empty());
     }
 
-    /// Whether both may be the same network address, as names and addresses of one machine may.
+    /// Returns true if both may refer to the same address. A name may resolve to any address.
     public boolean mayBe(HostAddress other) {
         return ip.isEmpty() || other.ip.isEmpty() || ip.equals(other.ip);
     }
@@ -43,70 +41,64 @@ public record HostAddress(String text, Optional<InetAddress> ip) {
             throw new IllegalArgumentException("the address is empty");
         }
         if (text.contains("@")) {
-            // Not shown: a password may stand before the @.
-            throw new IllegalArgumentException("the address has a user in it");
+            // Do not echo the text: it may contain a password.
+            throw new IllegalArgumentException("the address must not contain credentials");
         }
         if (text.contains("://")) {
-            throw new IllegalArgumentException(Excerpt.of(text) + " is a URL, not only a host");
+            throw new IllegalArgumentException(Excerpt.of(text) + " is a URL, not a host address");
         }
         if (text.contains("/")) {
-            throw new IllegalArgumentException(Excerpt.of(text) + " has a path or mask");
+            throw new IllegalArgumentException(
+                    Excerpt.of(text) + " contains a path or network mask");
         }
         if (text.contains("%")) {
             throw new IllegalArgumentException(
-                    Excerpt.of(text)
-                            + " has a zone, which is an interface of one machine and means nothing"
-                            + " to others");
+                    Excerpt.of(text) + " contains an IPv6 zone, which other machines cannot use");
         }
         if (WITH_PORT.matcher(text).matches()) {
             throw new IllegalArgumentException(
-                    Excerpt.of(text) + " has a port, which belongs to clientPort and peerPort");
+                    Excerpt.of(text) + " contains a port, which belongs in clientPort or peerPort");
         }
         if (text.startsWith("[")) {
-            throw new IllegalArgumentException(Excerpt.of(text) + " has brackets");
+            throw new IllegalArgumentException(Excerpt.of(text) + " must not be in brackets");
         }
     }
 
+    /// Stricter than the JDK, which also accepts `10.0.1`, leading zeros and IPv4-mapped addresses.
     private static InetAddress literal(String text) {
+        var problem = Excerpt.of(text) + " is not an IP address";
+        InetAddress address;
         try {
-            if (IPV4.matcher(text).matches()) {
-                return Inet4Address.ofLiteral(text);
-            }
-            if (IPV6.matcher(text).matches()
-                    && InetAddress.ofLiteral(text) instanceof Inet6Address address) {
-                return address;
-            }
-        } catch (IllegalArgumentException notAnAddress) {
-            throw new IllegalArgumentException(
-                    Excerpt.of(text) + " is not an IP address", notAnAddress);
+            address = InetAddress.ofLiteral(text);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(problem, e);
         }
-        throw new IllegalArgumentException(Excerpt.of(text) + " is not an IP address");
+        if (address instanceof Inet6Address
+                ? IPV6.matcher(text).matches()
+                : address.getHostAddress().equals(text)) {
+            return address;
+        }
+        throw new IllegalArgumentException(problem);
     }
 
     private static InetAddress checked(String text, InetAddress address) {
         if (address.isAnyLocalAddress()) {
             throw new IllegalArgumentException(
-                    Excerpt.of(text) + " means every address of a machine; peers cannot dial it");
+                    Excerpt.of(text) + " is a wildcard address, which peers cannot connect to");
         }
         if (address.isMulticastAddress() || text.equals("255.255.255.255")) {
-            throw new IllegalArgumentException(Excerpt.of(text) + " is not one machine's address");
+            throw new IllegalArgumentException(
+                    Excerpt.of(text) + " is a multicast or broadcast address");
         }
         if (address instanceof Inet6Address && address.isLinkLocalAddress()) {
             throw new IllegalArgumentException(
-                    Excerpt.of(text) + " is valid on one link only; peers cannot dial it");
+                    Excerpt.of(text) + " is a link-local address, which peers cannot connect to");
         }
         return address;
     }
 
     private static boolean isName(String text) {
-        if (text.length() > NAME_LENGTH_MAX) {
-            return false;
-        }
-        for (var label : text.split("\\.", -1)) {
-            if (!LABEL.matcher(label).matches()) {
-                return false;
-            }
-        }
-        return true;
+        return text.length() <= NAME_LENGTH_MAX
+                && Arrays.stream(text.split("\\.", -1)).allMatch(DnsLabel::fits);
     }
 }

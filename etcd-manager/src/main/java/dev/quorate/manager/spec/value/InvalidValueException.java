@@ -1,6 +1,6 @@
 package dev.quorate.manager.spec.value;
 
-/// A value that does not do, with a remedy of its own instead of the field's usual one.
+/// Reports an invalid value with a specific remedy that overrides the field's default remedy.
 public final class InvalidValueException extends IllegalArgumentException {
     private final String remedy;
 

@@ -1,18 +1,19 @@
 package dev.quorate.manager.spec.value;
 
-/// The id of a raft member, as etcd gives it out: 64 bits, shown as hexadecimal.
+/// An etcd member ID: 64 bits, shown in hexadecimal.
 ///
-/// It is derived from peer URLs, token and time (`server/etcdserver/api/membership/member.go`), so
-/// a member that is removed and added again has another one, and a removed one never comes back.
+/// etcd derives the ID from the peer URLs, cluster token and time
+/// (`server/etcdserver/api/membership/member.go`). A member that is removed and added again gets a
+/// new ID, and a removed ID is never reused.
 public record MemberId(long value) implements Comparable<MemberId> {
-    /// What etcd says for no member in particular.
+    /// The value that etcd uses for "no member".
     public static final MemberId NONE = new MemberId(0);
 
-    /// @throws IllegalArgumentException when `text` is not 1 to 16 hexadecimal digits
+    /// @throws IllegalArgumentException if `text` is not 1 to 16 hexadecimal digits
     public static MemberId parse(String text) {
         if (text.isEmpty() || text.length() > 16) {
             throw new IllegalArgumentException(
-                    "'" + text + "' is not a member id: 1 to 16 hexadecimal digits");
+                    "'" + text + "' is not a member ID: expected 1 to 16 hexadecimal digits");
         }
         return new MemberId(Long.parseUnsignedLong(text, 16));
     }
@@ -22,7 +23,7 @@ public record MemberId(long value) implements Comparable<MemberId> {
         return Long.compareUnsigned(value, other.value);
     }
 
-    /// Sixteen hexadecimal digits: a JSON number of this size would be rounded by many readers.
+    /// Returns 16 hexadecimal digits. Many JSON parsers would round a number of this size.
     @Override
     public String toString() {
         return "%016x".formatted(value);

@@ -7,15 +7,16 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// Where backups are kept, as a specification or `--store` names it: a directory or a place in a
-/// bucket. A pure value: whether the place exists is found out by the one who opens it.
+/// The location of a backup store, from the spec or `--store`: a directory or an S3 prefix. Parsing
+/// does not check that the location exists.
 public sealed interface StoreAddress {
-    /// Tells it from every other place: buckets on two servers may have the same name.
+    /// Returns a unique identifier. It includes the endpoint, because buckets on different servers
+    /// can have the same name.
     default String identity() {
         return toString();
     }
 
-    /// A directory of this machine.
+    /// A directory on this machine.
     ///
     /// @param path absolute and normalized
     record Directory(Path path) implements StoreAddress {
@@ -32,11 +33,9 @@ public sealed interface StoreAddress {
         }
     }
 
-    /// A place in a bucket of an S3-compatible store.
+    /// A prefix in a bucket of an S3-compatible store.
     ///
-    /// @param bucket name, 3 to 63 lower-case characters
-    /// @param prefix without slashes at its ends, empty for the whole bucket
-    /// @param options how the store is reached
+    /// @param prefix without leading or trailing slashes; empty for the whole bucket
     record S3(String bucket, String prefix, Options options) implements StoreAddress {
         @Override
         public String identity() {
@@ -49,12 +48,11 @@ public sealed interface StoreAddress {
         }
     }
 
-    /// How an S3-compatible store is reached, where that differs from the cloud's own.
+    /// Connection settings that override the AWS defaults.
     ///
     /// @param endpoint scheme, host and port only
-    /// @param region as the store calls it, for example `eu-central-1`
-    /// @param pathStyle whether the bucket stands in the path instead of the host name
-    /// @param caFile PEM file of the authorities to trust instead of the JDK's
+    /// @param pathStyle true to put the bucket in the URL path instead of the host name
+    /// @param caFile a PEM file of CA certificates to trust instead of the JDK's
     record Options(
             Optional<URI> endpoint,
             Optional<String> region,
@@ -66,16 +64,16 @@ public sealed interface StoreAddress {
         private static final Pattern LOOPBACK =
                 Pattern.compile("localhost|127(\\.\\d{1,3}){3}|\\[::1]");
 
-        /// Whether whoever stands between this host and the store can read what is sent.
+        /// Returns true if traffic to the store leaves this machine without TLS.
         public boolean inTheClear() {
             return endpoint.filter(uri -> "http".equals(uri.getScheme()))
                     .filter(uri -> !LOOPBACK.matcher(uri.getHost()).matches())
                     .isPresent();
         }
 
-        /// Checks what a person wrote; an empty text counts as written, and is refused.
+        /// Validates user input. Empty strings are rejected rather than treated as unset.
         ///
-        /// @throws OperatorException (bad input) that names the value and what is wrong with it
+        /// @throws OperatorException (bad input) if a value is invalid
         public static Options parse(
                 Optional<String> endpoint,
                 Optional<String> region,
@@ -89,16 +87,16 @@ public sealed interface StoreAddress {
         }
     }
 
-    /// Reads an address of a directory, or of a bucket that is reached in the usual way.
+    /// Parses an address with default S3 options.
     ///
-    /// @throws OperatorException (bad input) that names the address and what is wrong with it
+    /// @throws OperatorException (bad input) if the address is invalid
     static StoreAddress parse(String text) {
         return parse(text, Options.NONE);
     }
 
-    /// Reads `file:///dir` (the path as it is written, nothing is decoded) or `s3://bucket/prefix`.
+    /// Parses `file:///dir` (without percent-decoding) or `s3://bucket/prefix`.
     ///
-    /// @throws OperatorException (bad input) that names the address and what is wrong with it
+    /// @throws OperatorException (bad input) if the address is invalid
     static StoreAddress parse(String text, Options options) {
         return StoreAddressParser.address(text, options);
     }

@@ -3,6 +3,7 @@ package dev.quorate.manager.spec.value;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.manager.spec.value.StoreAddress.Directory;
 import dev.quorate.manager.spec.value.StoreAddress.Options;
 import dev.quorate.manager.spec.value.StoreAddress.S3;
@@ -13,19 +14,19 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/// Reads store addresses, and says of each bad one what is wrong with it and how to write it.
+/// Parses and validates backup store addresses and S3 options.
 public final class StoreAddressParser {
     static final String FILE_SCHEME = "file://";
     static final String S3_SCHEME = "s3://";
 
-    /// A whole key may have 1,024 bytes at S3; the rest is for what we put below the prefix.
+    /// S3 limits keys to 1,024 bytes. The other half is reserved for object names below the prefix.
     private static final int PREFIX_BYTES_MAX = 512;
 
     private static final int PORT_MAX = 65_535;
-    private static final String EXPECTED = "write file:///dir or s3://bucket/prefix";
+    private static final String EXPECTED = "use file:///dir or s3://bucket/prefix";
 
-    /// An address is read from the command line and from a specification.
-    private static final String SERVER_GOES = "--s3-endpoint, in a specification s3.endpoint";
+    /// Names both settings, because addresses come from the command line and from specs.
+    private static final String ENDPOINT_SETTING = "--s3-endpoint or spec.backup.s3.endpoint";
 
     private static final Pattern BUCKET = Pattern.compile("[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]");
     private static final Pattern IP_LIKE = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
@@ -40,8 +41,8 @@ public final class StoreAddressParser {
     static StoreAddress address(String text, Options options) {
         if (hasControlCharacter(text) || !text.equals(text.strip())) {
             throw invalid(
-                    "the store address '%s' has spaces or control characters at its ends or inside"
-                            .formatted(printable(text)),
+                    "the store address '%s' contains control characters, or leading or trailing spaces"
+                            .formatted(Text.printable(text)),
                     EXPECTED);
         }
         if (text.startsWith(FILE_SCHEME)) {
@@ -57,26 +58,26 @@ public final class StoreAddressParser {
         var uri = endpointUri(text);
         var scheme = uri.getScheme() == null ? "" : uri.getScheme().toLowerCase(Locale.ROOT);
         if (!scheme.equals("https") && !scheme.equals("http")) {
-            throw invalidEndpoint("does not begin with https:// or http://");
+            throw invalidEndpoint("does not start with https:// or http://");
         }
-        // Never echoed: what stands before the @ may be a password.
+        // Do not echo the text: it may contain a password.
         if (uri.getRawUserInfo() != null || text.contains("@")) {
-            throw invalidEndpoint("has a user or password in it");
+            throw invalidEndpoint("must not contain a user or password");
         }
         if (uri.getHost() == null) {
-            throw invalidEndpoint("names no host");
+            throw invalidEndpoint("has no host");
         }
         if (uri.getPort() == 0 || uri.getPort() > PORT_MAX) {
-            throw invalidEndpoint("has the port %d".formatted(uri.getPort()));
+            throw invalidEndpoint("has the invalid port %d".formatted(uri.getPort()));
         }
         if (!uri.getRawPath().isEmpty() && !uri.getRawPath().equals("/")) {
-            throw invalidEndpoint("has the path " + uri.getRawPath());
+            throw invalidEndpoint("must not contain a path: " + uri.getRawPath());
         }
         if (uri.getRawQuery() != null || uri.getRawFragment() != null) {
-            throw invalidEndpoint("has a query or fragment");
+            throw invalidEndpoint("must not contain a query or fragment");
         }
         if (METADATA_SERVICE.matcher(uri.getHost()).matches()) {
-            throw invalidEndpoint("is the address of a cloud's metadata service, not of a store");
+            throw invalidEndpoint("is the address of a cloud metadata service");
         }
         return URI.create(scheme + "://" + uri.getRawAuthority());
     }
@@ -85,22 +86,22 @@ public final class StoreAddressParser {
         try {
             return new URI(text);
         } catch (URISyntaxException e) {
-            // Without the cause: its message repeats the text, which may hold a password.
-            throw invalidEndpoint("is not an address");
+            // Omit the cause: its message repeats the text, which may contain a password.
+            throw invalidEndpoint("is not a valid URL");
         }
     }
 
     private static OperatorException invalidEndpoint(String what) {
         return invalid(
-                "the endpoint of the store " + what,
-                "write scheme, host and port only, for example https://s3.example.com:9000");
+                "the S3 endpoint " + what,
+                "use only a scheme, host and port, for example https://s3.example.com:9000");
     }
 
     public static String region(String region) {
         if (!REGION.matcher(region).matches()) {
             throw invalid(
-                    "the region '%s' is not a region's name".formatted(printable(region)),
-                    "write it in lower case as the store calls it, for example eu-central-1");
+                    "'%s' is not a valid region name".formatted(Text.printable(region)),
+                    "use a lowercase region name, for example eu-central-1");
         }
         return region;
     }
@@ -108,8 +109,8 @@ public final class StoreAddressParser {
     public static Path caFile(String file) {
         if (file.isBlank() || hasControlCharacter(file)) {
             throw invalid(
-                    "the CA file '%s' is not a file's name".formatted(printable(file)),
-                    "name a PEM file, for example /etc/ssl/store-ca.pem");
+                    "the CA file '%s' is not a valid path".formatted(Text.printable(file)),
+                    "use the path of a PEM file, for example /etc/ssl/store-ca.pem");
         }
         return Path.of(file);
     }
@@ -117,28 +118,28 @@ public final class StoreAddressParser {
     private static StoreAddress directory(String text, Options options) {
         if (!options.equals(Options.NONE)) {
             throw invalid(
-                    "the store %s is a directory, but options for S3 were given".formatted(text),
-                    "leave out --s3-endpoint, --s3-region, --s3-path-style and --s3-ca, or name an"
+                    "the store %s is a directory, but S3 options were given".formatted(text),
+                    "remove --s3-endpoint, --s3-region, --s3-path-style and --s3-ca, or use an"
                             + " s3:// store");
         }
         var path = text.substring(FILE_SCHEME.length());
         if (!path.startsWith("/")) {
             throw invalid(
-                    "the store address %s does not name an absolute path".formatted(text),
-                    "write three slashes before it, for example file:///%s"
+                    "the store address %s is not an absolute path".formatted(text),
+                    "use three slashes, for example file:///%s"
                             .formatted(
                                     path.isEmpty() ? "srv/backups" : path.replace("~/", "home/")));
         }
         if (PERCENT_ENCODED.matcher(path).find()) {
             throw invalid(
                     "the store address %s looks percent-encoded".formatted(text),
-                    "write the path as it is, spaces included; nothing is decoded");
+                    "use the literal path, including any spaces");
         }
         var trimmed = path.endsWith("/") ? path.substring(0, path.length() - 1) : path;
         if (trimmed.isEmpty()) {
             throw invalid(
                     "the store address %s is the root of the file system".formatted(text),
-                    "name a directory of its own, for example file:///srv/backups");
+                    "use a dedicated directory, for example file:///srv/backups");
         }
         checkSegments(text, trimmed.substring(1));
         return new Directory(Path.of(trimmed));
@@ -160,26 +161,25 @@ public final class StoreAddressParser {
 
     private static void checkBucket(String text, String bucket) {
         if (bucket.isEmpty()) {
-            throw invalid("the store address %s names no bucket".formatted(text), EXPECTED);
+            throw invalid("the store address %s has no bucket".formatted(text), EXPECTED);
         }
         if (bucket.contains("@") || bucket.contains(":")) {
             throw invalid(
-                    "the store address names keys or a port in place of its bucket",
-                    "write s3://BUCKET/PREFIX; the server goes to %s, the keys go to the environment: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
-                            .formatted(SERVER_GOES));
+                    "the store address has credentials or a port in place of the bucket",
+                    "use s3://BUCKET/PREFIX, set the server with %s, and set the credentials in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+                            .formatted(ENDPOINT_SETTING));
         }
         if (IP_LIKE.matcher(bucket).matches()) {
             throw invalid(
-                    "the bucket %s of %s looks like an IP address, which no bucket may be called"
-                            .formatted(bucket, text),
-                    "write s3://BUCKET/PREFIX; the server, http://%s, goes to %s"
-                            .formatted(bucket, SERVER_GOES));
+                    "the bucket name %s in %s looks like an IP address".formatted(bucket, text),
+                    "use s3://BUCKET/PREFIX, and set the server (http://%s) with %s"
+                            .formatted(bucket, ENDPOINT_SETTING));
         }
         if (!BUCKET.matcher(bucket).matches() || bucket.contains("..")) {
             throw invalid(
-                    "the bucket '%s' of %s is not a bucket's name".formatted(bucket, text),
-                    "a bucket has 3 to 63 lower-case letters, digits, dots and hyphens, and begins"
-                            + " and ends with a letter or digit");
+                    "'%s' in %s is not a valid bucket name".formatted(bucket, text),
+                    "use 3 to 63 lowercase letters, digits, dots and hyphens, starting and ending"
+                            + " with a letter or digit");
         }
     }
 
@@ -187,13 +187,13 @@ public final class StoreAddressParser {
         for (var segment : path.split("/", -1)) {
             if (segment.isEmpty()) {
                 throw invalid(
-                        "the store address %s has an empty part (two slashes)".formatted(text),
-                        "write each slash once");
+                        "the store address %s has an empty path segment".formatted(text),
+                        "remove the repeated slash");
             }
             if (segment.equals(".") || segment.equals("..")) {
                 throw invalid(
-                        "the store address %s has the part '%s'".formatted(text, segment),
-                        "write the place itself, without . and ..");
+                        "the store address %s has the path segment '%s'".formatted(text, segment),
+                        "use a path without . and ..");
             }
         }
     }
@@ -201,12 +201,14 @@ public final class StoreAddressParser {
     private static void checkPrefix(String text, String prefix) {
         if (!PREFIX.matcher(prefix).matches()) {
             throw invalid(
-                    "the prefix of %s has characters that stores treat differently".formatted(text),
-                    "use letters, digits and . _ - = only; nothing is decoded");
+                    "the prefix of %s contains characters that are not portable across S3 stores"
+                            .formatted(text),
+                    "use only letters, digits and . _ - =");
         }
         if (prefix.length() > PREFIX_BYTES_MAX) {
             throw invalid(
-                    "the prefix of the store address has %d bytes".formatted(prefix.length()),
+                    "the prefix of the store address is too long (%d bytes)"
+                            .formatted(prefix.length()),
                     "use at most %d bytes".formatted(PREFIX_BYTES_MAX));
         }
     }
@@ -214,28 +216,24 @@ public final class StoreAddressParser {
     private static OperatorException unknownScheme(String text) {
         if (text.startsWith("https://") || text.startsWith("http://")) {
             return invalid(
-                    "the store address is a web address, not a store",
-                    "write s3://BUCKET/PREFIX; the server goes to " + SERVER_GOES);
+                    "the store address is an HTTP URL",
+                    "use s3://BUCKET/PREFIX, and set the server with " + ENDPOINT_SETTING);
         }
         if (text.startsWith("file:")) {
             return invalid(
-                    "the store address %s has not two slashes after file:".formatted(text),
-                    "write file:///dir");
+                    "the store address %s needs two slashes after file:".formatted(text),
+                    "use file:///dir");
         }
         if (text.startsWith("/")) {
             return invalid(
                     "the store address %s has no scheme".formatted(text),
-                    "write file://%s".formatted(text));
+                    "use file://%s".formatted(text));
         }
-        return invalid("the store address '%s' is unknown".formatted(text), EXPECTED);
+        return invalid("the store address '%s' has no supported scheme".formatted(text), EXPECTED);
     }
 
     private static boolean hasControlCharacter(String text) {
         return text.chars().anyMatch(Character::isISOControl);
-    }
-
-    private static String printable(String text) {
-        return text.replaceAll("\\p{Cntrl}", "?");
     }
 
     private static OperatorException invalid(String problem, String remedy) {
@@ -243,7 +241,7 @@ public final class StoreAddressParser {
                 Failure.BAD_INPUT,
                 ErrorCode.STORE_ADDRESS_INVALID,
                 problem,
-                "nothing was read or written",
+                "Nothing was changed.",
                 remedy);
     }
 }

@@ -1,7 +1,7 @@
 package dev.quorate.manager.spec.yaml;
 
-/// Finds characters that YAML forbids or that an editor does not show, before YAML is parsed: the
-/// parser would say little about them, and stop at the first.
+/// Reports forbidden and invisible characters before YAML parsing. The parser would stop at the
+/// first one with an unhelpful message.
 public final class CharacterCheck {
     private final ProblemCollector problems;
     private int line = 1;
@@ -14,7 +14,7 @@ public final class CharacterCheck {
         this.problems = problems;
     }
 
-    /// Whether the text may be parsed; if not, `problems` tells each place.
+    /// Returns true if the text can be parsed, and otherwise reports each offending character.
     public static boolean passes(String text, ProblemCollector problems) {
         var check = new CharacterCheck(problems);
         text.codePoints().forEach(check::next);
@@ -23,7 +23,7 @@ public final class CharacterCheck {
 
     private void next(int codePoint) {
         if (previous == '\r' && codePoint != '\n') {
-            refuse("a carriage return inside a line", "end lines with line feeds");
+            refuse("carriage return inside a line", "use LF or CRLF line endings");
         }
         previous = codePoint;
         if (codePoint == '\n') {
@@ -33,12 +33,12 @@ public final class CharacterCheck {
             return;
         }
         if (codePoint == '\t' && indenting) {
-            refuse("a tab in the indentation", "indent with spaces");
+            refuse("tab in indentation", "indent with spaces");
             indenting = false;
         } else if (codePoint == 0) {
-            refuse("a NUL byte", "check that this is a text file, and remove it");
+            refuse("NUL byte", "check that this is a text file, and remove the byte");
         } else if (forbidden(codePoint)) {
-            refuse("the invisible character U+%04X".formatted(codePoint), "remove it");
+            refuse("invisible character U+%04X".formatted(codePoint), "remove it");
         }
         indenting = indenting && codePoint == ' ';
         column++;
@@ -53,7 +53,7 @@ public final class CharacterCheck {
         };
     }
 
-    /// Such characters can make a line look like another one, even inside a comment.
+    /// Detects bidirectional controls, which can disguise a line even from inside a comment.
     private static boolean changesDirection(int codePoint) {
         return codePoint == 0x061C
                 || codePoint == 0x200E

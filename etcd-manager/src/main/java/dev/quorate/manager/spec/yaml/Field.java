@@ -11,19 +11,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// One key of a specification and what stands behind it. Whatever is wrong is put down with its
-/// place; a value that is wrong reads as empty.
+/// One key of a spec and its value. Problems are reported with their position, and an invalid value
+/// reads as empty.
 public final class Field {
     private final ProblemCollector problems;
     private final String path;
     private final Scalar key;
     private final YamlNode value;
 
-    /// Reads a value.
+    /// Parses and validates a value.
     public interface Rule<T> {
-        /// @throws WrongValueException with what is wrong and what to write instead
-        /// @throws OperatorException with what is wrong and what to write instead
-        /// @throws IllegalArgumentException with what is wrong
+        /// @throws InvalidValueException with the problem and a remedy
+        /// @throws OperatorException with the problem and a remedy
+        /// @throws IllegalArgumentException with the problem only
         T read(Scalar value);
     }
 
@@ -46,12 +46,12 @@ public final class Field {
         problems.add(key.at(), path, message, remedy);
     }
 
-    /// @param remedy what to write when `rule` does not say it
+    /// @param remedy the remedy to report if `rule` gives none
     public <T> Optional<T> read(Rule<T> rule, String remedy) {
         return switch (value) {
             case Scalar scalar -> read(scalar, rule, remedy);
-            case Mapping mapping -> refused("a mapping instead of a single value", remedy);
-            case Sequence list -> refused("a list instead of a single value", remedy);
+            case Mapping mapping -> refused("expected a single value, found a mapping", remedy);
+            case Sequence list -> refused("expected a single value, found a list", remedy);
             case Refused refused -> Optional.empty();
         };
     }
@@ -61,21 +61,21 @@ public final class Field {
             case Mapping mapping ->
                     Optional.of(Section.of(problems, path, key.at(), mapping, part));
             case Scalar scalar when scalar.isNull() -> refused("has no value", part.keysRemedy());
-            case Scalar scalar -> refused("a single value instead of a mapping", part.keysRemedy());
-            case Sequence list -> refused("a list instead of a mapping", part.keysRemedy());
+            case Scalar scalar ->
+                    refused("expected a mapping, found a single value", part.keysRemedy());
+            case Sequence list -> refused("expected a mapping, found a list", part.keysRemedy());
             case Refused refused -> Optional.empty();
         };
     }
 
-    /// The mappings of a list; items that are none are put down and left out.
-    ///
-    /// @return empty when there is no list
+    /// Returns the mappings in a list, or empty if the value is not a list. Other items are
+    /// reported and skipped.
     Optional<List<Section>> sections(SectionSchema part, String remedy) {
         if (value instanceof Refused) {
             return Optional.empty();
         }
         if (!(value instanceof Sequence list) || list.items().isEmpty()) {
-            return refused("is not a list with items", remedy);
+            return refused("expected a non-empty list", remedy);
         }
         var sections = new ArrayList<Section>();
         for (var i = 0; i < list.items().size(); i++) {
@@ -84,21 +84,20 @@ public final class Field {
             if (item instanceof Mapping mapping) {
                 sections.add(Section.of(problems, itemPath, item.at(), mapping, part));
             } else if (!(item instanceof Refused)) {
-                problems.add(item.at(), itemPath, "is not a mapping", part.keysRemedy());
+                problems.add(item.at(), itemPath, "expected a mapping", part.keysRemedy());
             }
         }
         return Optional.of(sections);
     }
 
-    /// The values of a list; items that do not do are put down and left out.
-    ///
-    /// @return empty when there is no list
+    /// Returns the values in a list, or empty if the value is not a list. Invalid items are
+    /// reported and skipped.
     <T> Optional<List<T>> list(Rule<T> rule, String remedy) {
         if (value instanceof Refused) {
             return Optional.empty();
         }
         if (!(value instanceof Sequence sequence) || sequence.items().isEmpty()) {
-            return refused("is not a list with items", remedy);
+            return refused("expected a non-empty list", remedy);
         }
         var items = new ArrayList<T>();
         for (var i = 0; i < sequence.items().size(); i++) {
@@ -109,7 +108,7 @@ public final class Field {
         return Optional.of(items);
     }
 
-    /// The entries of a mapping whose keys are not ours to know.
+    /// Returns the entries of a mapping with arbitrary keys.
     public List<Field> entries(String remedy) {
         if (value instanceof Mapping mapping) {
             return mapping.entries().stream()
@@ -117,7 +116,7 @@ public final class Field {
                     .toList();
         }
         if (!(value instanceof Refused)) {
-            refuse("is not a mapping", remedy);
+            refuse("expected a mapping", remedy);
         }
         return List.of();
     }

@@ -7,7 +7,7 @@ import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
 import java.math.BigInteger;
 import java.util.regex.Pattern;
 
-/// Reads a number written with decimal digits and nothing else.
+/// Parses a plain decimal integer within inclusive bounds.
 public record IntegerText(int min, int max) implements Field.Rule<Integer> {
     public static final IntegerText PORT = new IntegerText(1, 65_535);
 
@@ -19,22 +19,21 @@ public record IntegerText(int min, int max) implements Field.Rule<Integer> {
         var text = value.text();
         if (LEADING_ZERO.matcher(text).matches()) {
             throw new IllegalArgumentException(
-                    Excerpt.of(text) + " begins with 0, which some readers take for octal");
+                    Excerpt.of(text) + " has a leading 0, which some YAML parsers read as octal");
         }
         if (!DIGITS.matcher(text).matches()) {
             throw new IllegalArgumentException(Excerpt.of(text) + " is not a whole number");
         }
         if (!value.plain()) {
             throw new InvalidValueException(
-                    Excerpt.of(text) + " is text, because it stands in quotes",
-                    "write the number without quotes");
+                    Excerpt.of(text) + " is quoted, so it is a string", "remove the quotes");
         }
         var number = new BigInteger(text);
         if (number.compareTo(BigInteger.valueOf(min)) < 0) {
             throw new IllegalArgumentException(Excerpt.of(text) + " is less than " + min);
         }
         if (number.compareTo(BigInteger.valueOf(max)) > 0) {
-            throw new IllegalArgumentException(Excerpt.of(text) + " is more than " + max);
+            throw new IllegalArgumentException(Excerpt.of(text) + " is greater than " + max);
         }
         return number.intValueExact();
     }

@@ -2,10 +2,8 @@ package dev.quorate.manager.spec.yaml;
 
 import java.util.Comparator;
 
-/// A place in a text file.
-///
-/// @param line counted from 1; 0 when a problem concerns the file as a whole
-/// @param column in characters, counted from 1; 0 when a problem concerns the file as a whole
+/// A line and column (in characters) in a text file. Both start at 1, and are 0 for a problem with
+/// the whole file.
 public record Position(int line, int column) implements Comparable<Position> {
     public static final Position WHOLE_FILE = new Position(0, 0);
     public static final Position START = new Position(1, 1);

@@ -1,31 +1,28 @@
 package dev.quorate.manager.spec.yaml;
 
-import dev.quorate.manager.spec.codec.SpecResult;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// Collects what is wrong with one file, until it is clear that the file is beyond correction.
+/// Collects the problems in one file, up to a limit.
 public final class ProblemCollector {
     private static final int LISTED_MAX = 100;
-    private static final Comparator<SpecProblem> BY_PLACE =
+    private static final Comparator<SpecProblem> BY_POSITION =
             Comparator.comparingInt(SpecProblem::line)
                     .thenComparingInt(SpecProblem::column)
                     .thenComparing(SpecProblem::path);
 
     private final String file;
     private final List<SpecProblem> found = new ArrayList<>();
-    private boolean cut;
 
     public ProblemCollector(String file) {
         this.file = file;
     }
 
-    /// @throws TooManyProblemsException when enough were found
+    /// @throws TooManyProblemsException if the limit is exceeded
     public void add(Position at, String path, String message, String remedy) {
         if (found.size() == LISTED_MAX) {
-            cut = true;
+
             throw new TooManyProblemsException();
         }
         found.add(new SpecProblem(file, at.line(), at.column(), path, message, remedy));
@@ -35,10 +32,11 @@ public final class ProblemCollector {
         return found.isEmpty();
     }
 
-    public SpecResult.Invalid toResult() {
-        return new SpecResult.Invalid(file, found.stream().sorted(BY_PLACE).toList(), cut);
+    /// Returns the problems in file order.
+    public List<SpecProblem> sorted() {
+        return found.stream().sorted(BY_POSITION).toList();
     }
 
-    /// Ends the reading of a file that may be hostile and would cost much to explain.
+    /// Aborts reading, so that a hostile file cannot cause unbounded work or output.
     public static final class TooManyProblemsException extends RuntimeException {}
 }

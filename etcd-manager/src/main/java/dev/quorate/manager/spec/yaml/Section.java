@@ -7,8 +7,8 @@ import dev.quorate.manager.spec.yaml.YamlNode.Mapping;
 import java.util.List;
 import java.util.Optional;
 
-/// One mapping of a specification, read field by field. Whatever is wrong is put down with its
-/// place, and reading goes on.
+/// One mapping of a spec, read field by field. Problems are reported with their position, and
+/// reading continues.
 public final class Section {
     private final ProblemCollector problems;
     private final String path;
@@ -22,7 +22,7 @@ public final class Section {
         this.node = node;
     }
 
-    /// @param at where something that is missing is said to be missing
+    /// @param at the position at which missing fields are reported
     public static Section of(
             ProblemCollector problems, String path, Position at, Mapping node, SectionSchema part) {
         var section = new Section(problems, path, at, node);
@@ -48,7 +48,7 @@ public final class Section {
         return node.entry(key).map(entry -> field(problems, path, entry));
     }
 
-    /// Says that a field does not do, or the section where it has no such field.
+    /// Reports a problem at the field, or at the section if the field is absent.
     public void refuse(String key, String message, String remedy) {
         field(key)
                 .ifPresentOrElse(

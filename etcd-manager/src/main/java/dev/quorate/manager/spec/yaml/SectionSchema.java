@@ -10,11 +10,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// A mapping of a specification: the keys that it may have, and those that are understood but come
-/// with a later version. A later key is refused and never skipped: who asks for encryption must not
-/// get plain backups.
+/// The keys that one mapping of a spec allows. Keys that are reserved for a later version are
+/// rejected rather than ignored, so that a user never silently gets less than requested.
 ///
-/// @param later what each such key is about
+/// @param place the path of the mapping, for messages
+/// @param later the reserved keys, each with the feature that it stands for
 public record SectionSchema(String place, List<String> keys, Map<String, String> later) {
     public static final SectionSchema DOCUMENT =
             new SectionSchema(
@@ -37,8 +37,8 @@ public record SectionSchema(String place, List<String> keys, Map<String, String>
                             "objectives",
                             "drills"),
                     Map.ofEntries(
-                            entry("ssh", "members on other machines"),
-                            entry("endpoints", "an adopted cluster")));
+                            entry("ssh", "remote hosts"),
+                            entry("endpoints", "adopting an existing cluster")));
 
     public static final SectionSchema HOST =
             new SectionSchema(
@@ -51,7 +51,7 @@ public record SectionSchema(String place, List<String> keys, Map<String, String>
                             "clientPort",
                             "peerPort",
                             "dataDir"),
-                    Map.of("ssh", "members on other machines"));
+                    Map.of("ssh", "remote hosts"));
 
     public static final SectionSchema ETCD =
             new SectionSchema(
@@ -116,9 +116,9 @@ public record SectionSchema(String place, List<String> keys, Map<String, String>
                     "spec.backup.retention",
                     List.of("keep", "window", "daily", "weekly"),
                     Map.ofEntries(
-                            entry("hourly", "retention by calendar"),
-                            entry("monthly", "retention by calendar"),
-                            entry("yearly", "retention by calendar")));
+                            entry("hourly", "retention tier"),
+                            entry("monthly", "retention tier"),
+                            entry("yearly", "retention tier")));
 
     public static final List<SectionSchema> ALL =
             List.of(
@@ -142,17 +142,18 @@ public record SectionSchema(String place, List<String> keys, Map<String, String>
                     DRILLS);
 
     String keysRemedy() {
-        return "write " + place + " as a mapping with " + String.join(", ", keys);
+        return "define " + place + " as a mapping (keys: " + String.join(", ", keys) + ")";
     }
 
-    /// What to do about a key that is none of this part's.
+    /// Suggests a fix for an unknown key.
     String remedyFor(String unknown) {
         var all = Stream.concat(keys.stream(), later.keySet().stream()).toList();
         return new DidYouMean(unknown)
                 .among(all)
                 .map("did you mean %s?"::formatted)
-                .or(() -> elsewhere(unknown).map("it belongs under %s"::formatted))
-                .orElseGet(() -> "keys of %s are %s".formatted(place, String.join(", ", keys)));
+                .or(() -> elsewhere(unknown).map("move it under %s"::formatted))
+                .orElseGet(
+                        () -> "valid keys in %s are %s".formatted(place, String.join(", ", keys)));
     }
 
     private static Optional<String> elsewhere(String key) {

@@ -27,16 +27,15 @@ import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
 
-/// Turns text into a tree, and refuses what a specification has no use for: tags (which name types
-/// to construct), anchors, aliases and merge keys (which multiply), duplicate keys, size and depth
-/// beyond any cluster.
+/// Parses YAML into a tree. It rejects tags, anchors, aliases, merge keys, duplicate keys and
+/// excessive size or depth, none of which a spec needs.
 ///
-/// It reads events, so nothing is constructed and nothing expanded.
+/// Only parser events are read, so no objects are constructed and no aliases are expanded.
 public final class YamlDocument {
     /// A specification needs five levels.
     private static final int DEPTH_MAX = 16;
 
-    /// One with 64 hosts and 200 flags has fewer than 2,000.
+    /// A spec with 64 hosts and 200 flags has fewer than 2,000 nodes.
     private static final int NODES_MAX = 10_000;
 
     private final ProblemCollector problems;
@@ -48,10 +47,10 @@ public final class YamlDocument {
         this.events = events;
     }
 
-    /// The root of the only document; empty when there is none or it cannot be read further, which
-    /// `problems` then tells.
+    /// Returns the root of the single document, or empty if there is none or a syntax problem was
+    /// reported.
     public static Optional<YamlNode> read(String text, ProblemCollector problems) {
-        // With its small default buffer the parser copies a long word again and again.
+        // With its small default buffer, the parser copies a long word repeatedly.
         var settings = LoadSettings.builder().setBufferSize(text.length() + 1).build();
         var events = new Parse(settings).parseString(text).iterator();
         try {
@@ -61,10 +60,10 @@ public final class YamlDocument {
             problems.add(
                     e.getProblemMark().or(e::getContextMark).map(YamlDocument::at).orElseThrow(),
                     "",
-                    "not YAML: " + reason.substring(0, Math.min(200, reason.length())),
-                    "check indentation and brackets here and in the line before; text with a colon"
-                            + " or a leading *, such as an IPv6 address or a cron expression,"
-                            + " needs quotes");
+                    "invalid YAML: " + reason.substring(0, Math.min(200, reason.length())),
+                    "check indentation and brackets on this line and the previous one; quote values"
+                        + " that contain a colon or start with *, such as IPv6 addresses and cron"
+                        + " expressions");
             return Optional.empty();
         } catch (TooLargeException e) {
             problems.add(
@@ -84,8 +83,8 @@ public final class YamlDocument {
                 problems.add(
                         at(event),
                         "",
-                        "a second document begins",
-                        "keep one cluster in each file, without further lines of ---");
+                        "multiple YAML documents are not supported",
+                        "define one cluster per file, and remove the extra ---");
                 return root;
             }
             if (event instanceof NodeEvent) {
@@ -103,7 +102,7 @@ public final class YamlDocument {
         nodes++;
         if (nodes > NODES_MAX) {
             throw new TooLargeException(
-                    at(event), "holds more than %d keys and values".formatted(NODES_MAX));
+                    at(event), "contains more than %d keys and values".formatted(NODES_MAX));
         }
         var refused = refuseProperties(event);
         YamlNode node =
@@ -125,8 +124,8 @@ public final class YamlDocument {
             problems.add(
                     at(event),
                     "",
-                    "anchors (&) and aliases (*) are not read",
-                    "write the value in full; put text that begins with & or * in quotes");
+                    "anchors (&) and aliases (*) are not supported",
+                    "spell out the value, or quote text that starts with & or *");
         }
         var tag =
                 switch (event) {
@@ -138,8 +137,8 @@ public final class YamlDocument {
             problems.add(
                     at(event),
                     "",
-                    "the tag %s is not read".formatted(Excerpt.of(tag.get())),
-                    "remove it; put text that begins with ! in quotes");
+                    "the tag %s is not supported".formatted(Excerpt.of(tag.get())),
+                    "remove the tag, or quote text that starts with !");
         }
         return anchored || tag.isPresent();
     }
@@ -158,8 +157,8 @@ public final class YamlDocument {
                 problems.add(
                         key.at(),
                         "",
-                        "a key is a list or mapping",
-                        "write a word followed by a colon");
+                        "a key must not be a list or mapping",
+                        "use a name followed by a colon");
             }
         }
         return new Mapping(at, entries);
@@ -167,7 +166,7 @@ public final class YamlDocument {
 
     private boolean isNew(Scalar key, Map<String, Integer> lines) {
         if (key.text().equals("<<")) {
-            problems.add(key.at(), "", "merge keys (<<) are not read", "write the values in full");
+            problems.add(key.at(), "", "merge keys (<<) are not supported", "spell out the values");
             return false;
         }
         var earlier = lines.putIfAbsent(key.text(), key.at().line());
@@ -175,9 +174,9 @@ public final class YamlDocument {
             problems.add(
                     key.at(),
                     "",
-                    "the key %s is given twice, first in line %d"
+                    "duplicate key %s (first on line %d)"
                             .formatted(Excerpt.of(key.text()), earlier),
-                    "keep one of them");
+                    "remove one of them");
         }
         return earlier == null;
     }

@@ -7,16 +7,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// A part of a YAML document that remembers where it stands.
+/// A node of a YAML document, with its source position.
 public sealed interface YamlNode {
     Position at();
 
-    /// @param plain whether it stands without quotes
+    /// @param plain true if the scalar is unquoted
     record Scalar(Position at, String text, boolean plain) implements YamlNode {
         private static final Pattern NULL = Pattern.compile("|~|null|Null|NULL");
 
-        /// What some reader of YAML 1.1 or 1.2 takes for a truth value, a number, a date or
-        /// nothing.
+        /// Matches text that some YAML 1.1 or 1.2 parser reads as a boolean, number, date or null.
         private static final Pattern AMBIGUOUS =
                 Pattern.compile(
                         "(?i:y|n|yes|no|on|off|true|false|null|~|"
@@ -34,25 +33,25 @@ public sealed interface YamlNode {
             return plain && NULL.matcher(text).matches();
         }
 
-        /// @throws WrongValueException when some reader of YAML takes the text for something else
+        /// @throws InvalidValueException if some YAML parsers would not read the text as a string
         public void refuseAmbiguity() {
             if (plain && AMBIGUOUS.matcher(text).matches()) {
                 throw new InvalidValueException(
                         Excerpt.of(text)
-                                + " is a truth value, a number or a date to some readers of YAML",
-                        "write it in quotes: \"%s\"".formatted(new Excerpt(text).unquoted()));
+                                + " is read as a boolean, number or date by some YAML parsers",
+                        "quote it: \"%s\"".formatted(new Excerpt(text).unquoted()));
             }
         }
 
-        /// @throws IllegalArgumentException when it is neither `true` nor `false`, or in quotes
+        /// @throws IllegalArgumentException unless the scalar is an unquoted `true` or `false`
         public boolean truth() {
             if (!plain || !(text.equals("true") || text.equals("false"))) {
-                throw new IllegalArgumentException(Excerpt.of(text) + " is neither true nor false");
+                throw new IllegalArgumentException(Excerpt.of(text) + " is not a boolean");
             }
             return text.equals("true");
         }
 
-        /// Whether this text, written without quotes, stays this text.
+        /// Returns true if the text is read back as the same string when written without quotes.
         public static boolean survivesPlain(String text) {
             return PLAIN_SAFE.matcher(text).matches() && !AMBIGUOUS.matcher(text).matches();
         }
@@ -76,6 +75,6 @@ public sealed interface YamlNode {
         }
     }
 
-    /// What was refused already; nothing more is to be said about it.
+    /// A placeholder for a node whose problem has already been reported.
     record Refused(Position at) implements YamlNode {}
 }

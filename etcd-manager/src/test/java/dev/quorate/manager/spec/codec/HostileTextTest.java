@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Text that is made to be expensive. [SpecText#read] checks that it takes little memory.
+/// Tests input that is designed to exhaust resources. [SpecText#read] asserts the memory bound.
 class HostileTextTest {
     record Hostile(String title, String text, String firstProblem) {
         @Override
@@ -26,40 +26,40 @@ class HostileTextTest {
                         IntStream.range(0, 10)
                                 .mapToObj(i -> "a%d: &a%d [%s]\n".formatted(i, i, laughs(i)))
                                 .collect(Collectors.joining()),
-                        "anchors (&) and aliases (*) are not read"),
-                new Hostile("depth of brackets", "[".repeat(10_000), "nested more than 16 levels"),
-                new Hostile("depth of braces", "{a: ".repeat(10_000), "nested more than 16 levels"),
-                new Hostile("depth of dashes", "- ".repeat(10_000), "nested more than 16 levels"),
-                new Hostile("depth of keys", "? ".repeat(10_000), "nested more than 16 levels"),
+                        "anchors (&) and aliases (*) are not supported"),
+                new Hostile("nested brackets", "[".repeat(10_000), "nested more than 16 levels"),
+                new Hostile("nested braces", "{a: ".repeat(10_000), "nested more than 16 levels"),
+                new Hostile("nested dashes", "- ".repeat(10_000), "nested more than 16 levels"),
+                new Hostile("nested keys", "? ".repeat(10_000), "nested more than 16 levels"),
                 new Hostile("a mebibyte of brackets", filled("["), "nested more than 16 levels"),
                 new Hostile(
                         "a mebibyte of items",
                         filled("-\n"),
-                        "holds more than 10000 keys and values"),
+                        "contains more than 10000 keys and values"),
                 new Hostile("a mebibyte of one word", filled("x"), "is a single value"),
                 new Hostile("thousands of keys", keys(4_000), "k0: unknown key"),
-                new Hostile("a mebibyte of keys", keys(100_000), "holds more than 10000"),
+                new Hostile("a mebibyte of keys", keys(100_000), "contains more than 10000"),
                 new Hostile("a mebibyte of tags", "a: [" + filled("!t x,"), "the tag"),
-                new Hostile("a mebibyte of tabs", filled("\t\n"), "a tab in the indentation"),
+                new Hostile("a mebibyte of tabs", filled("\t\n"), "tab in indentation"),
                 new Hostile("a mebibyte of quotes", filled("'"), "is a single value"),
-                new Hostile("a mebibyte of comments", filled("#\n"), "holds no specification"),
+                new Hostile("a mebibyte of comments", filled("#\n"), "contains no spec"),
                 new Hostile(
                         "too many hosts",
                         SpecText.good()
                                 .with("  hosts:\n", "  hosts:\n" + "    - {}\n".repeat(65))
                                 .text(),
-                        "hosts are more than 64"),
+                        "hosts exceed the limit of 64"),
                 new Hostile(
                         "too many flags",
                         SpecText.good().with("    flags:\n", "    flags:\n" + flags()).text(),
-                        "spec.etcd.flags: 203 flags are more than 200"),
+                        "spec.etcd.flags: 203 flags exceed the limit of 200"),
                 new Hostile(
                         "a name of a mebibyte", "? '" + filled("x@:") + "'\n: 1", "unknown key"));
     }
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("hostileTexts")
-    void isRefusedAtLittleCost(Hostile hostile) {
+    void rejectsHostileInputWithBoundedMemory(Hostile hostile) {
         var result = new SpecText(hostile.text()).read();
 
         assertThat(result).isInstanceOf(SpecResult.Invalid.class);
@@ -72,7 +72,7 @@ class HostileTextTest {
     }
 
     @Test
-    void saysThatNotAllProblemsAreListed() {
+    void marksTruncatedProblemList() {
         var problem = new SpecText("k: 1\n".repeat(102)).read();
 
         assertThat(((SpecResult.Invalid) problem).problems()).hasSize(100);

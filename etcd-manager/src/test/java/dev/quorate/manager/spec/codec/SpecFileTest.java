@@ -22,7 +22,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/// What a person may name instead of a specification.
+/// Tests files that are unreadable or are not specs.
 class SpecFileTest {
     @TempDir private Path directory;
     private Path file;
@@ -33,7 +33,7 @@ class SpecFileTest {
     }
 
     @Test
-    void readsAGoodFileAlsoThroughALinkAndWithLineEndsOfOtherSystems() throws IOException {
+    void readsFileThroughSymlinkAndWithCrlf() throws IOException {
         var link = directory.resolve("link.yaml");
         Files.createSymbolicLink(link, file);
         Files.writeString(file, SpecText.good().text().replace("\n", "\r\n"));
@@ -43,28 +43,28 @@ class SpecFileTest {
     }
 
     @Test
-    void countsLinesAndColumnsWithLineEndsOfOtherSystems() throws IOException {
+    void reportsCorrectPositionsWithCrlf() throws IOException {
         var bad = SpecText.good().with("members: 3", "members: 4").text();
         Files.writeString(file, bad.replace("\n", "\r\n"));
 
-        assertThat(problem(file)).startsWith(file + ":7:12: spec.members: 4 voters");
+        assertThat(problem(file)).startsWith(file + ":7:12: spec.members: 4 members");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "\n\n", "# nothing but a comment\n", "null\n", "~", "---\n"})
-    void refusesAFileWithoutASpecification(String text) throws IOException {
+    void rejectsEmptyDocument(String text) throws IOException {
         Files.writeString(file, text);
 
         assertThat(problem(file))
                 .isEqualTo(
                         file
-                                + ":1:1: holds no specification; begin with the lines"
-                                + " apiVersion: quorate.dev/v1 and kind: EtcdCluster");
+                                + ":1:1: contains no spec; start the file with apiVersion:"
+                                + " quorate.dev/v1 and kind: EtcdCluster");
     }
 
     @ParameterizedTest
     @CsvSource({"'- a\n- b\n', is a list", "prod, is a single value", "'3', is a single value"})
-    void refusesADocumentThatIsNoMapping(String text, String message) throws IOException {
+    void rejectsRootThatIsNotAMapping(String text, String message) throws IOException {
         Files.writeString(file, text);
 
         assertThat(problem(file)).startsWith(file + ":1:1: " + message + ", not a mapping;");
@@ -74,19 +74,20 @@ class SpecFileTest {
     void refusesASecondDocument() throws IOException {
         Files.writeString(file, SpecText.good().text() + "---\nkind: EtcdCluster\n");
 
-        assertThat(problem(file)).startsWith(file + ":57:1: a second document begins;");
+        assertThat(problem(file))
+                .startsWith(file + ":57:1: multiple YAML documents are not supported;");
     }
 
     @Test
     void refusesAByteOrderMark() throws IOException {
         Files.writeString(file, '\uFEFF' + SpecText.good().text());
 
-        assertThat(problem(file)).startsWith(file + ":1:1: begins with a byte order mark;");
+        assertThat(problem(file)).startsWith(file + ":1:1: starts with a byte order mark;");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"UTF-16", "UTF-16BE", "UTF-16LE", "UTF-32"})
-    void refusesWiderEncodings(String encoding) throws IOException {
+    void rejectsUtf16AndUtf32(String encoding) throws IOException {
         Files.writeString(file, SpecText.good().text(), Charset.forName(encoding));
 
         assertThat(problem(file)).startsWith(file + ":1:1: is UTF-16 or UTF-32, not UTF-8;");
@@ -99,18 +100,18 @@ class SpecFileTest {
         bytes[10] = (byte) 0xF6;
         Files.write(file, bytes);
 
-        assertThat(problem(file)).startsWith(file + ":2:5: byte 10 (0xF6) is not UTF-8;");
+        assertThat(problem(file)).startsWith(file + ":2:5: byte 10 (0xF6) is not valid UTF-8;");
     }
 
     @Test
     void refusesATruncatedCharacterAtTheEnd() throws IOException {
         Files.write(file, new byte[] {'a', ':', ' ', (byte) 0xC3});
 
-        assertThat(problem(file)).startsWith(file + ":1:4: byte 3 (0xC3) is not UTF-8;");
+        assertThat(problem(file)).startsWith(file + ":1:4: byte 3 (0xC3) is not valid UTF-8;");
     }
 
     @Test
-    void refusesAnOversizedFileAfterReadingLittleOfIt() throws IOException {
+    void rejectsOversizedFileWithoutReadingAllOfIt() throws IOException {
         try (var sparse = new RandomAccessFile(file.toFile(), "rw")) {
             sparse.setLength(200L << 20);
         }
@@ -118,12 +119,12 @@ class SpecFileTest {
         assertThat(problem(file))
                 .isEqualTo(
                         file
-                                + ": has more than 1048576 bytes; check that this"
-                                + " is the right file; a specification has a few thousand");
+                                + ": is larger than 1 MiB; check that this is the right file; a"
+                                + " spec is usually a few KiB");
     }
 
     @Test
-    void refusesWhatIsNoFile() throws Exception {
+    void rejectsDirectoriesAndSpecialFiles() throws Exception {
         var fifo = directory.resolve("fifo");
         var made = new ProcessBuilder("mkfifo", fifo.toString()).start().waitFor();
         assumeTrue(made == 0, "mkfifo is missing");
@@ -134,7 +135,7 @@ class SpecFileTest {
     }
 
     @Test
-    void refusesWhatCannotBeReached() throws IOException {
+    void reportsMissingFileAndSymlinkLoop() throws IOException {
         var loop = directory.resolve("loop");
         Files.createSymbolicLink(loop, loop);
         Files.writeString(file, "");
@@ -145,16 +146,16 @@ class SpecFileTest {
     }
 
     @Test
-    void refusesAFileThatThisUserMayNotRead() throws IOException {
+    void reportsPermissionDenied() throws IOException {
         Files.writeString(file, SpecText.good().text());
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("-wx------"));
-        assumeTrue(!Files.isReadable(file), "this user may read everything");
+        assumeTrue(!Files.isReadable(file), "this user bypasses file permissions");
 
-        assertThat(problem(file)).startsWith(file + ": may not be read by this user;");
+        assertThat(problem(file)).startsWith(file + ": cannot be read: permission denied;");
     }
 
     @Test
-    void noticesThatAFileChangedWhileItWasRead() throws IOException {
+    void detectsChangeDuringRead() throws IOException {
         Files.writeString(file, "a");
         var before = Files.readAttributes(file, BasicFileAttributes.class);
         var same = Files.readAttributes(file, BasicFileAttributes.class);
@@ -171,7 +172,7 @@ class SpecFileTest {
     }
 
     @Test
-    void changesNothing() throws IOException {
+    void doesNotModifyFiles() throws IOException {
         Files.write(file, SpecText.good().text().getBytes(StandardCharsets.UTF_8));
         var before = Files.getLastModifiedTime(file);
 

@@ -69,21 +69,21 @@ class SpecReaderTest {
                                 new BackupSettings(
                                         Optional.of(StoreAddress.parse("file:///srv/backups")),
                                         List.of(),
-                                        Optional.of(timetable("0 * * * *", "Europe/Berlin")),
+                                        Optional.of(schedule("0 * * * *", "Europe/Berlin")),
                                         Optional.of(
                                                 new FlushSettings(Duration.ofSeconds(5), 4L << 20)),
                                         new RetentionSettings(7, Duration.ofDays(14), 30, 12),
                                         Optional.of(
                                                 new VerificationSettings(
-                                                        timetable("30 4 * * *", "UTC"), 10))),
+                                                        schedule("30 4 * * *", "UTC"), 10))),
                                 new ObjectiveSettings(
                                         Optional.of(Duration.ofSeconds(30)),
                                         Optional.of(Duration.ofMinutes(10))),
-                                Optional.of(timetable("0 2 * * 0", "Europe/Berlin"))));
+                                Optional.of(schedule("0 2 * * 0", "Europe/Berlin"))));
     }
 
     @Test
-    void fillsInWhatIsLeftOut() {
+    void appliesDefaults() {
         assertThat(new SpecText(SMALLEST).spec())
                 .isEqualTo(
                         new ClusterSpec(
@@ -114,12 +114,12 @@ class SpecReaderTest {
                                 Optional.empty()));
     }
 
-    private static CronSchedule timetable(String cron, String zone) {
+    private static CronSchedule schedule(String cron, String zone) {
         return new CronSchedule(Cron.parse(cron), ZoneId.of(zone));
     }
 
     @Test
-    void anArchiveNeedsNoMoreThanItsName() {
+    void emptyArchiveSectionEnablesArchivingWithDefaults() {
         var spec = new SpecText(SMALLEST + "  backup: {archive: {}}\n").spec();
 
         assertThat(spec.backup().archive())
@@ -128,7 +128,7 @@ class SpecReaderTest {
     }
 
     @Test
-    void timetablesGoByUtcUnlessTheySayOtherwise() {
+    void schedulesDefaultToUtc() {
         var spec =
                 new SpecText(
                                 SMALLEST
@@ -136,18 +136,18 @@ class SpecReaderTest {
                                         + " verification: {cron: 0 4 * * *}}\n")
                         .spec();
 
-        assertThat(spec.backup().snapshots()).contains(timetable("0 0/15 * ? * MON-FRI *", "UTC"));
+        assertThat(spec.backup().snapshots()).contains(schedule("0 0/15 * ? * MON-FRI *", "UTC"));
         assertThat(spec.backup().verification())
-                .contains(new VerificationSettings(timetable("0 4 * * *", "UTC"), 10));
+                .contains(new VerificationSettings(schedule("0 4 * * *", "UTC"), 10));
     }
 
     @Test
-    void readsWhatTheDaemonMayReplaceByItself() {
+    void readsReplacementSettings() {
         var spec =
                 new SpecText(
                                 SMALLEST
-                                        + "  replacement: {automatic: false, maxPerDay: 5,"
-                                        + " grace: {dataLost: 2s, hostLost: 5m}}\n")
+                                        + "  replacement: {automatic: false, maxPerDay: 5, grace:"
+                                        + " {dataLost: 2s, hostLost: 5m}}\n")
                         .spec();
 
         assertThat(spec.replacement())
@@ -157,7 +157,7 @@ class SpecReaderTest {
     }
 
     @Test
-    void givesHostsThePortsAndDirectoryThatHoldForAll() {
+    void hostsInheritPortsAndDataDirFromEtcdSection() {
         var spec =
                 new SpecText(
                                 SMALLEST.replace(", dataDir: /srv/etcd", "")
@@ -170,14 +170,14 @@ class SpecReaderTest {
     }
 
     @Test
-    void readsHowABucketIsReached() {
+    void readsS3Options() {
         var s3 =
                 SpecText.good()
                         .with(
                                 "store: file:///srv/backups",
-                                "store: s3://etcd-backups/prod\n    s3: {endpoint:"
-                                        + " https://s3.example.com, region: eu-1, pathStyle: true,"
-                                        + " caFile: /etc/ssl/ca.pem}")
+                                "store: s3://etcd-backups/prod\n"
+                                        + "    s3: {endpoint: https://s3.example.com, region: eu-1,"
+                                        + " pathStyle: true, caFile: /etc/ssl/ca.pem}")
                         .spec();
 
         assertThat(s3.backup().store())
@@ -204,13 +204,13 @@ class SpecReaderTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"\"yes\"", "'123'", "p", "0x", "a-1", "x--y"})
-    void takesNamesThatEveryReaderOfYamlTakesForText(String name) {
+    void acceptsNamesThatAreUnambiguousInYaml(String name) {
         assertThat(SpecText.good().with("name: prod", "name: " + name).problems()).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"2", "4", "6"})
-    void takesAnEvenNumberOfVotersOnlyFromItsOwnFiles(String members) {
+    void acceptsEvenMemberCountOnlyInStoredSpecs(String members) {
         var even =
                 SpecText.good()
                         .with("members: 3", "members: " + members)
@@ -232,7 +232,7 @@ class SpecReaderTest {
     }
 
     @Test
-    void shrinksALivingClusterByOneStepAtMost() {
+    void shrinksRunningClusterByAtMostOneStep() {
         var reader = new SpecReader(SpecText.DEFAULT_STORE);
         var three = SpecText.good().text();
         var now = reader.read("prod.yaml", three, SpecOrigin.PERSON).orThrow();
@@ -248,36 +248,37 @@ class SpecReaderTest {
                                 .read("prod.yaml", three, SpecOrigin.PERSON)
                                 .orThrow())
                 .withMessageMatching(
-                        "prod.yaml:\\d+:\\d+: spec.members: 3 instead of 7 voters is more than one"
-                                + " step; if that is meant: quorate cluster scale 3 -c prod");
+                        "prod.yaml:\\d+:\\d+: spec.members: shrinking from 7 to 3 members is more"
+                            + " than one step; if this is intended, run: quorate cluster scale 3 -c"
+                            + " prod");
     }
 
     @Test
-    void keepsDataOutOfTheStoreThatIsUsedWhenNoneIsNamed() {
+    void rejectsDataDirInsideDefaultStore() {
         var within = new SpecText(SMALLEST.replace("/srv/etcd", SpecText.DEFAULT_STORE + "/etcd"));
 
         assertThat(within.problems())
                 .singleElement()
                 .asString()
-                .contains("data and backups in " + SpecText.DEFAULT_STORE);
+                .contains("overlaps the backup store " + SpecText.DEFAULT_STORE);
     }
 
     @Test
-    void saysWhatMayBeWrongWithTextThatIsNoYaml() {
+    void explainsYamlSyntaxErrors() {
         assertThat(new SpecText(SMALLEST.replace("local", "address: ::1, local")).problems())
                 .containsExactly(
-                        "6:33: not YAML: expected the node content, but found ':'; check"
-                                + " indentation and brackets here and in the line before; text with"
-                                + " a colon or a leading *, such as an IPv6 address or a cron"
-                                + " expression, needs quotes");
+                        "6:33: invalid YAML: expected the node content, but found ':'; check"
+                            + " indentation and brackets on this line and the previous one; quote"
+                            + " values that contain a colon or start with *, such as IPv6 addresses"
+                            + " and cron expressions");
         assertThat(new SpecText("a: b: c\n").problems())
                 .singleElement()
                 .asString()
-                .startsWith("1:5: not YAML: mapping values are not allowed here;");
+                .startsWith("1:5: invalid YAML: mapping values are not allowed here;");
     }
 
     @Test
-    void reportsAllProblemsOfADocumentInTheOrderOfTheirPlaces() {
+    void reportsAllProblemsInFileOrder() {
         var bad =
                 SpecText.good()
                         .with("quorate.dev/v1", "quorate.dev/v9")
@@ -298,13 +299,13 @@ class SpecReaderTest {
                     assertThat(refused.problem().lines())
                             .hasSize(6)
                             .allMatch(line -> line.startsWith("spec.yaml:"));
-                    assertThat(refused.unchanged()).isEqualTo("nothing was created or changed");
-                    assertThat(refused.remedy()).startsWith("correct spec.yaml");
+                    assertThat(refused.unchanged()).isEqualTo("Nothing was changed.");
+                    assertThat(refused.remedy()).startsWith("fix spec.yaml");
                 });
     }
 
     @Test
-    void neverRepeatsAPassword() {
+    void neverEchoesPasswords() {
         var secret =
                 SpecText.good()
                         .with("address: 127.0.0.1", "address: https://u:hunter2@x")

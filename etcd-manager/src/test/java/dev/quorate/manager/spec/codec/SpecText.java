@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
 
-/// The specification that tests change.
+/// The text of a spec, with helpers to edit and read it in tests.
 public record SpecText(String text) {
     public static final Path DEFAULT_STORE = Path.of("/var/lib/quorate/store");
 
@@ -33,7 +33,7 @@ public record SpecText(String text) {
         }
     }
 
-    /// Text with escapes as in Java, and a code point of any size in braces.
+    /// Resolves Java escapes and code points written in braces.
     public static String unescaped(String text) {
         return CODE_POINT
                 .matcher(text)
@@ -43,7 +43,7 @@ public record SpecText(String text) {
 
     public SpecText with(String found, String instead) {
         if (!text.contains(found)) {
-            throw new IllegalArgumentException("not in the specification: " + found);
+            throw new IllegalArgumentException("not in the spec: " + found);
         }
         var at = text.indexOf(found);
         return new SpecText(text.substring(0, at) + instead + text.substring(at + found.length()));
@@ -61,7 +61,7 @@ public record SpecText(String text) {
         return read().orThrow();
     }
 
-    /// What the reader has to say, without the file's name.
+    /// Returns the reported problems without the file name.
     public List<String> problems() {
         return switch (read()) {
             case SpecResult.Valid(var spec) -> List.of();

@@ -150,7 +150,7 @@ class SpecWriterTest {
     }
 
     @Test
-    void writesWhatTheReaderReadsAsEqual(@TempDir Path directory) throws IOException {
+    void roundTripsRandomSpecs(@TempDir Path directory) throws IOException {
         var file = directory.resolve("cluster.yaml");
         for (var seed = 0; seed < SEEDS; seed++) {
             var spec = new RandomSpec(new Random(seed)).spec();

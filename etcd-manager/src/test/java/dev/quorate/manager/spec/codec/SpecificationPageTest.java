@@ -18,7 +18,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/// The users' page of the specification and the reader must not disagree.
+/// Checks that the cluster spec reference matches the reader.
 class SpecificationPageTest {
     private static final String PAGE = page();
     private static final Pattern ROW =
@@ -26,7 +26,7 @@ class SpecificationPageTest {
     private static final Pattern EXAMPLE = Pattern.compile("(?s)```yaml\\n(.*?)```");
 
     @Test
-    void namesEachFieldThatIsReadAndNoOther() {
+    void documentsExactlyTheSupportedFields() {
         var read = new TreeSet<String>();
         for (var part : SectionSchema.ALL) {
             part.keys().forEach(key -> read.add(path(part, key)));
@@ -36,8 +36,8 @@ class SpecificationPageTest {
     }
 
     @Test
-    void namesEachFieldThatIsKnownButNotYetSupported() {
-        var section = PAGE.substring(PAGE.indexOf("## Known, but not yet supported"));
+    void documentsReservedFields() {
+        var section = PAGE.substring(PAGE.indexOf("## Reserved fields"));
 
         for (var part : SectionSchema.ALL) {
             assertThat(part.later().keySet())
@@ -52,7 +52,7 @@ class SpecificationPageTest {
     }
 
     @Test
-    void namesTheDefaults() {
+    void documentsCorrectDefaults() {
         assertThat(defaults())
                 .containsEntry("spec.version", "`" + EtcdVersion.DEFAULT + "`")
                 .containsEntry("spec.etcd.quota", "`" + EtcdDecoder.QUOTA_DEFAULT + "`")
@@ -102,7 +102,7 @@ class SpecificationPageTest {
     }
 
     @Test
-    void saysWhatIsNeeded() {
+    void marksRequiredFields() {
         var smallest =
                 """
                 apiVersion: quorate.dev/v1
@@ -114,7 +114,7 @@ class SpecificationPageTest {
         assertThat(new SpecText(smallest).problems()).isEmpty();
         assertThat(defaults())
                 .allSatisfy((field, otherwise) ->
-                        assertThat(otherwise.equals("needed"))
+                        assertThat(otherwise.equals("required"))
                                 .as(field)
                                 .isEqualTo(
                                         smallest.contains(
@@ -124,7 +124,7 @@ class SpecificationPageTest {
     }
 
     @Test
-    void itsExampleIsRead() {
+    void exampleIsValid() {
         var example = EXAMPLE.matcher(PAGE);
 
         assertThat(example.find()).isTrue();
@@ -139,7 +139,7 @@ class SpecificationPageTest {
         return part.equals(SectionSchema.DOCUMENT) ? key : part.place() + "." + key;
     }
 
-    /// The third column by the first.
+    /// Returns the Default column by field name.
     private static Map<String, String> defaults() {
         var rows = new TreeMap<String, String>();
         ROW.matcher(PAGE).results().forEach(row -> rows.put(row.group(1), row.group(2).strip()));

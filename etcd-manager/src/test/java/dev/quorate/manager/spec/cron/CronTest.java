@@ -35,13 +35,16 @@ class CronTest {
                 "0 0 2 ? * 1       | 2026-01-04T02:00 | 2026-01-11T02:00 | 2026-01-18T02:00",
                 "0 0 2 ? * 6L      | 2026-01-30T02:00 | 2026-02-27T02:00 | 2026-03-27T02:00",
                 "0 0 2 ? * MON#2   | 2026-01-12T02:00 | 2026-02-09T02:00 | 2026-03-09T02:00",
+                "0 0 2 ? * 6L,2#1  | 2026-01-05T02:00 | 2026-01-30T02:00 | 2026-02-02T02:00",
+                "0 0 2 ? * MON-FRI/2 | 2026-01-02T02:00 | 2026-01-05T02:00 | 2026-01-07T02:00",
+                "0 0 2,9 15W 2 ?   | 2026-02-16T02:00 | 2026-02-16T09:00 | 2027-02-15T02:00",
                 "0 0 2 L * ?       | 2026-01-31T02:00 | 2026-02-28T02:00 | 2026-03-31T02:00",
                 "0 0 2 L-3 2 ?     | 2026-02-25T02:00 | 2027-02-25T02:00 | 2028-02-26T02:00",
                 "0 0 2 LW * ?      | 2026-01-30T02:00 | 2026-02-27T02:00 | 2026-03-31T02:00",
                 "0 0 2 1W * ?      | 2026-01-01T02:00 | 2026-02-02T02:00 | 2026-03-02T02:00",
                 "0 0 0 1 1 ? 2028/2| 2028-01-01T00:00 | 2030-01-01T00:00 | 2032-01-01T00:00",
             })
-    void isDueAt(String text, String first, String second, String third) {
+    void findsNextMatches(String text, String first, String second, String third) {
         var cron = Cron.parse(text);
         var due = new ArrayList<LocalDateTime>();
         var at = LocalDateTime.of(2026, 1, 1, 0, 0);
@@ -57,7 +60,7 @@ class CronTest {
     }
 
     @Test
-    void endsWhereItsYearsEnd() {
+    void hasNoMatchAfterLastYear() {
         var cron = Cron.parse("0 0 0 1 1 ? 2028");
 
         assertThat(cron.from(LocalDateTime.of(2028, 1, 1, 0, 0, 1))).isEmpty();
@@ -68,36 +71,36 @@ class CronTest {
             delimiter = '|',
             quoteCharacter = '"',
             value = {
-                "\"\"            | '' has 0 fields, not 5",
-                "* * * *         | '* * * *' has 4 fields, not 5",
+                "\"\"            | '' has 0 fields, expected 5",
+                "* * * *         | '* * * *' has 4 fields, expected 5",
                 "* * * * * * * * | has 8 fields",
-                "60 * * * *      | the 'minute' 60 is not from 0 to 59",
-                "* 24 * * *      | the 'hour' 24 is not from 0 to 23",
-                "* * 0 * *       | the 'day of month' 0 is not from 1 to 31",
-                "* * * 13 *      | the 'month' 13 is not from 1 to 12",
-                "* * * * 8       | the 'day of week' 8 is not from 0 to 7",
-                "0 * * ? * 0     | the 'day of week' 0 is not from 1 to 7",
-                "* * 31 2 *      | is never due: no such day exists",
-                "0 0 0 30 2 ?    | is never due: no such day exists",
-                "*/0 * * * *     | the step 0 of 'minute' is not from 1 to 60",
-                "*/61 * * * *    | the step 61 of 'minute' is not from 1 to 60",
-                "5-1 * * * *     | the range 5-1 of 'minute' runs backwards",
-                "1,,2 * * * *    | 'minute' has an empty item in its list",
-                "* * * * MOON    | 'MOON' is no 'day of week'",
-                "-1 * * * *      | '-1' is no 'minute'",
-                "@every 5s       | '@every 5s' is a nickname of some programs",
-                "@reboot         | '@reboot' is a nickname of some programs",
-                "* * L * *       | 'L' is no 'day of month'",
-                "* * ? * *       | '?' is no 'day of month'",
-                "0 * * * * *     | with seconds, one of day of month and day of week is ?",
-                "0 * * ? * ?     | with seconds, one of day of month and day of week is ?",
-                "0 0 0 L-31 * ?  | no month has a day 31 days before its last",
-                "0 0 0 ? * 2#6   | no month has a weekday for the 6th time",
-                "0 0 0 1 1 ? 1969 | the 'year' 1969 is not from 1970 to 2099",
-                "０ * * * *       | is no 'minute'",
-                "99999999999 * * * * | is no 'minute'",
+                "60 * * * *      | minute 60 is out of range (0-59)",
+                "* 24 * * *      | hour 24 is out of range (0-23)",
+                "* * 0 * *       | day of month 0 is out of range (1-31)",
+                "* * * 13 *      | month 13 is out of range (1-12)",
+                "* * * * 8       | day of week 8 is out of range (0-7)",
+                "0 * * ? * 0     | day of week 0 is out of range (1-7)",
+                "* * 31 2 *      | matches no date",
+                "0 0 0 30 2 ?    | matches no date",
+                "*/0 * * * *     | minute step 0 is out of range (1-60)",
+                "*/61 * * * *    | minute step 61 is out of range (1-60)",
+                "5-1 * * * *     | minute range 5-1 is reversed",
+                "1,,2 * * * *    | '' is not a valid minute",
+                "* * * * MOON    | 'MOON' is not a valid day of week",
+                "-1 * * * *      | '-1' is not a valid minute",
+                "@every 5s       | the cron macro '@every 5s' is not supported",
+                "@reboot         | the cron macro '@reboot' is not supported",
+                "* * L * *       | 'L' is not a valid day of month",
+                "* * ? * *       | '?' is not a valid day of month",
+                "0 * * * * *     | needs ? in exactly one day field",
+                "0 * * ? * ?     | needs ? in exactly one day field",
+                "0 0 0 L-31 * ?  | the offset in L-31 is out of range (0-30)",
+                "0 0 0 ? * 2#6   | the week in 2#6 is out of range (1-5)",
+                "0 0 0 1 1 ? 1969 | year 1969 is out of range (1970-2099)",
+                "０ * * * *       | is not a valid minute",
+                "99999999999 * * * * | is not a valid minute",
             })
-    void isRefusedWithWhatIsWrong(String text, String message) {
+    void rejectsInvalidExpressionWithReason(String text, String message) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Cron.parse(text))
                 .withMessageContaining(message);
@@ -105,19 +108,19 @@ class CronTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"@hourly", "@DAILY", "@weekly", "@monthly", "@yearly"})
-    void nicknamesAreRefusedWithWhatTheyStandFor(String nickname) {
+    void rejectsMacrosAndSuggestsEquivalent(String macro) {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> Cron.parse(nickname))
+                .isThrownBy(() -> Cron.parse(macro))
                 .isInstanceOfSatisfying(
                         InvalidValueException.class,
                         wrong -> {
-                            var instead = wrong.remedy().replaceAll("write \"(.*)\"", "$1");
+                            var instead = wrong.remedy().replaceAll("use \"(.*)\"", "$1");
                             assertThat(Cron.parse(instead).text()).isEqualTo(instead);
                         });
     }
 
     @Test
-    void longTextIsNotSearchedForFields() {
+    void rejectsOverlongExpression() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Cron.parse("1,".repeat(5_000) + "1 * * * *"))
                 .withMessageContaining("has 10009 characters, more than 200");

@@ -34,13 +34,13 @@ class FreePortsTest {
     }
 
     @Test
-    void beginsAt23790InPairs() throws IOException {
+    void choosesPairsStartingAt23790() throws IOException {
         assertThat(new FreePorts(range, _ -> true).choose(2, Set.of()))
                 .containsExactly(new PortPair(23790, 23791), new PortPair(23792, 23793));
     }
 
     @Test
-    void skipsPairsOfWhichOneIsClaimedOrInUse() throws IOException {
+    void skipsPairsWithClaimedOrBusyPort() throws IOException {
         var ports = new FreePorts(range, port -> port != 23793);
 
         assertThat(ports.choose(2, Set.of(23790)))
@@ -48,7 +48,7 @@ class FreePortsTest {
     }
 
     @Test
-    void goesBelowAndThenAboveTheEphemeralRangeButNeverIntoIt() throws IOException {
+    void searchesBelowThenAboveEphemeralRange() throws IOException {
         Files.writeString(range, "23792 65000\n");
         var claimed = IntStream.range(1026, 23_790).boxed().collect(Collectors.toUnmodifiableSet());
 
@@ -59,9 +59,9 @@ class FreePortsTest {
                         new PortPair(65001, 65002));
     }
 
-    /// As on machines that open very many connections.
+    /// Machines that open very many connections are configured this way.
     @Test
-    void membersHavePortsAlsoWhereTheKernelTakesAll() throws IOException {
+    void findsPortsWhenEphemeralRangeCoversAllPorts() throws IOException {
         Files.writeString(range, "1024\t65535\n");
 
         assertThat(new FreePorts(range, _ -> true).choose(1, Set.of()))
@@ -69,7 +69,7 @@ class FreePortsTest {
     }
 
     @Test
-    void takesTheUsualRangeWhereTheKernelNamesNone() throws IOException {
+    void assumesUsualRangeWithoutKernelSetting() throws IOException {
         var ports = new FreePorts(directory.resolve("absent"), port -> port >= 32_766);
 
         assertThat(ports.choose(2, Set.of()))
@@ -77,18 +77,18 @@ class FreePortsTest {
     }
 
     @Test
-    void saysHowManyItFoundWhenThereAreNotEnough() {
+    void reportsHowManyPairsWereFound() {
         var ports = new FreePorts(range, port -> port == 23790 || port == 23791);
 
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> ports.choose(2, Set.of()))
                 .satisfies(
                         failure -> assertThat(failure.code()).isEqualTo(ErrorCode.PORTS_EXHAUSTED))
-                .withMessage("2 pairs of free ports are needed on 127.0.0.1 and 1 were found");
+                .withMessage("not enough free ports on 127.0.0.1: need 2 pairs, found 1");
     }
 
     @Test
-    void beginsWhereAPersonSays() throws IOException {
+    void startsAtConfiguredPort() throws IOException {
         var pairs = FreePorts.from("15000").choose(3, Set.of(15_000));
 
         assertThat(pairs).hasSize(3).allMatch(pair -> pair.client() > 15_001);
@@ -97,7 +97,7 @@ class FreePortsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"1023", "65000", "many", "-5", "999999"})
-    void refusesToBeginWhereNoMemberMayListen(String first) {
+    void rejectsInvalidFirstPort(String first) {
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> FreePorts.from(first).choose(1, Set.of()))
                 .withMessageContaining("QUORATE_FIRST_PORT is '%s'", first)
@@ -105,7 +105,7 @@ class FreePortsTest {
     }
 
     @Test
-    void findsPortsOfThisMachineThatNobodyListensOn() throws IOException {
+    void skipsPortsThatAreListening() throws IOException {
         var free = FreePorts.of(directory).choose(1, Set.of()).getFirst();
         try (var everywhere = new ServerSocket()) {
             everywhere.bind(new InetSocketAddress(free.peer()));
@@ -117,7 +117,7 @@ class FreePortsTest {
     }
 
     @Test
-    void beginsForEachHomeAtAPlaceOfItsOwnAndComesRound() throws IOException {
+    void startingPortDependsOnStateDirectoryAndWrapsAround() throws IOException {
         var one = FreePorts.of(Path.of("/home/one/quorate")).choose(1, Set.of());
         var again = FreePorts.of(Path.of("/home/one/quorate")).choose(1, Set.of());
         var other = FreePorts.of(Path.of("/home/other/quorate")).choose(1, Set.of());

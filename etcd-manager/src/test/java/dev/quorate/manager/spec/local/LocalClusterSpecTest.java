@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 class LocalClusterSpecTest {
     private static final Path BASE = Path.of("/srv/quorate/clusters/dev/members");
 
-    /// Ports from 100, and the claimed ones left out.
+    /// Chooses unclaimed ports, starting at 100.
     private static final PortChooser PORTS =
             (pairs, claimed) ->
                     IntStream.iterate(100, port -> port + 2)
@@ -35,7 +35,7 @@ class LocalClusterSpecTest {
                             .toList();
 
     @Test
-    void givesEachMemberAHostWithPortsAndDirectoryOfItsOwn() throws IOException {
+    void givesEachMemberItsOwnHostPortsAndDirectory() throws IOException {
         var spec = local().create("dev", 3, EtcdVersion.parse("3.5.35"), BASE);
 
         assertThat(spec.hosts())
@@ -47,7 +47,7 @@ class LocalClusterSpecTest {
     }
 
     @Test
-    void archivesEveryChangeAndTakesASnapshotEachHour() throws IOException {
+    void enablesArchivingAndHourlySnapshots() throws IOException {
         var backup = local().create("dev", 3, EtcdVersion.DEFAULT, BASE).backup();
 
         assertThat(backup.archive()).isPresent();
@@ -55,9 +55,9 @@ class LocalClusterSpecTest {
         assertThat(backup.verification().orElseThrow().sharePercent()).isEqualTo(10);
     }
 
-    /// Else the database of whoever does not compact by himself grows until it takes no writes.
+    /// Without compaction, the database grows until etcd rejects writes.
     @Test
-    void forgetsOldRevisions() throws IOException {
+    void enablesAutoCompaction() throws IOException {
         var spec = local().create("dev", 3, EtcdVersion.DEFAULT, BASE);
 
         assertThat(SpecWriter.yaml(spec))
@@ -67,14 +67,14 @@ class LocalClusterSpecTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3, 5, 7})
-    void makesWhatTheReaderTakes(int members) throws IOException {
+    void generatesValidSpec(int members) throws IOException {
         var spec = local().create("dev", members, EtcdVersion.DEFAULT, BASE);
 
         assertThat(new SpecText(SpecWriter.yaml(spec)).spec()).isEqualTo(spec);
     }
 
     @Test
-    void leavesPortsOfOtherClustersAlone() throws IOException {
+    void avoidsPortsOfOtherClusters() throws IOException {
         var other = local().create("other", 1, EtcdVersion.DEFAULT, Path.of("/srv/other"));
 
         var spec =
@@ -104,7 +104,7 @@ class LocalClusterSpecTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "-rf", "../x", "a b", "Dev", "dev.", "d\u0435v", "$(id)", "a\nb"})
-    void refusesNamesThatAreNotSafeEverywhere(String name) {
+    void rejectsUnsafeNames(String name) {
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> local().create(name, 3, EtcdVersion.DEFAULT, BASE))
                 .satisfies(refused -> assertThat(refused.failure()).isEqualTo(Failure.BAD_INPUT))
@@ -113,7 +113,7 @@ class LocalClusterSpecTest {
 
     @ParameterizedTest
     @ValueSource(ints = {-1, 0, 2, 4, 6, 8, 9})
-    void refusesNumbersOfMembersThatNobodyShouldRun(int members) {
+    void rejectsUnsupportedMemberCounts(int members) {
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> local().create("dev", members, EtcdVersion.DEFAULT, BASE))
                 .satisfies(
@@ -121,11 +121,11 @@ class LocalClusterSpecTest {
     }
 
     @Test
-    void refusesADirectoryInWhichNoMemberMayKeepData() {
+    void rejectsSystemDirectory() {
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() ->
                         local().create("dev", 1, EtcdVersion.DEFAULT, Path.of("/etc/quorate")))
-                .withMessageContaining("'/etc/quorate/local-1' belongs to the system")
+                .withMessageContaining("'/etc/quorate/local-1' is reserved for the system")
                 .satisfies(refused -> assertThat(refused.remedy()).contains("QUORATE_HOME"));
     }
 

@@ -49,12 +49,12 @@ class ByteSizeTest {
                 "1PiB",
                 "8GiB\n"
             })
-    void refusesWhatIsNoSize(String text) {
+    void rejectsInvalidSizes(String text) {
         assertThatIllegalArgumentException().isThrownBy(() -> ByteSize.parse(text));
     }
 
     @Test
-    void writesWhatItReads() {
+    void roundTripsRandomSizes() {
         var random = new Random(7);
         for (var i = 0; i < 10_000; i++) {
             var size = new ByteSize(random.nextLong(Long.MAX_VALUE) >>> random.nextInt(63));

@@ -19,7 +19,7 @@ class DataDirectoryTest {
                 "/mnt/disk1",
                 "/a/ä+b_c=d@e"
             })
-    void takesADirectoryOfItsOwn(String text) {
+    void acceptsDedicatedDirectory(String text) {
         assertThat(DataDirectory.parse(text).path()).isEqualTo(Path.of(text));
     }
 
@@ -27,11 +27,11 @@ class DataDirectoryTest {
     void refusesAPathThatIsTooLong() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> DataDirectory.parse("/" + "d".repeat(1_024)))
-                .withMessageEndingWith("(1025 characters) has more than 1024 characters");
+                .withMessageEndingWith("(1025 characters) is longer than 1024 characters");
     }
 
     @Test
-    void overlapsWithWhatLiesInItOrAroundItButNotWithWhatIsNamedAlike() {
+    void overlapsAncestorsAndDescendantsButNotSiblings() {
         var directory = DataDirectory.parse("/srv/etcd");
 
         assertThat(directory.overlaps(Path.of("/srv/etcd"))).isTrue();

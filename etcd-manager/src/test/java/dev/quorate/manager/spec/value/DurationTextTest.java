@@ -26,7 +26,7 @@ class DurationTextTest {
         "10000y, P3650000D, 10000y",
         "315360000000000ms, P3650000D, 10000y"
     })
-    void readsAndWritesLengthsOfTime(String text, Duration duration, String canonical) {
+    void parsesAndFormatsDurations(String text, Duration duration, String canonical) {
         assertThat(DurationText.parse(text).duration()).isEqualTo(duration);
         assertThat(DurationText.parse(text)).hasToString(canonical);
     }
@@ -35,12 +35,12 @@ class DurationTextTest {
     @CsvSource({
         "1, the unit is missing",
         "-5m, it is negative",
-        "1h60m, only one number and one unit are read",
+        "1h60m, only one number and one unit are allowed",
         "1 year, without a space",
         "10001y, longer than 10000 years",
         "999999999999999y, longer than 10000 years"
     })
-    void saysWhatIsWrong(String text, String what) {
+    void explainsInvalidDurations(String text, String what) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> DurationText.parse(text))
                 .withMessageContaining(what);
@@ -48,12 +48,12 @@ class DurationTextTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "d", "1D", "1.5h", "01d", "1 d", "1e3s", "P1D", "1d\n", "１d"})
-    void refusesWhatIsNoLengthOfTime(String text) {
+    void rejectsInvalidDurations(String text) {
         assertThatIllegalArgumentException().isThrownBy(() -> DurationText.parse(text));
     }
 
     @Test
-    void refusesWhatItCouldNotWrite() {
+    void rejectsNegativeAndSubMillisecondDurations() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new DurationText(Duration.ofNanos(1)));
         assertThatIllegalArgumentException()
@@ -61,7 +61,7 @@ class DurationTextTest {
     }
 
     @Test
-    void writesWhatItReads() {
+    void roundTripsRandomDurations() {
         var random = new Random(7);
         for (var i = 0; i < 10_000; i++) {
             var text = new DurationText(Duration.ofMillis(random.nextLong(1L << 40)));

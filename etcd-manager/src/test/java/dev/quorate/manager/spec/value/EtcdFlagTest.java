@@ -8,7 +8,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class EtcdFlagTest {
-    /// Names of flags as `etcd --help` of 3.4 to 3.7 lists them.
+    /// The names are from `etcd --help` of versions 3.4 to 3.7.
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -38,7 +38,7 @@ class EtcdFlagTest {
                 "warning-apply-duration",
                 "heartbeat-interval"
             })
-    void leavesTuningToPeople(String flag) {
+    void allowsTuningFlags(String flag) {
         assertThat(EtcdFlag.parse(flag).name()).isEqualTo(flag);
     }
 
@@ -86,10 +86,10 @@ class EtcdFlagTest {
                 "version",
                 "help"
             })
-    void keepsWhatDecidesAboutMembershipAddressesCertificatesAndData(String flag) {
+    void rejectsReservedFlags(String flag) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> EtcdFlag.parse(flag))
-                .withMessageStartingWith("is not to be set by hand: ");
+                .withMessageStartingWith("cannot be set: ");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> EtcdFlag.parse("experimental-" + flag));
     }
@@ -102,7 +102,7 @@ class EtcdFlagTest {
         "snapshot-count, 10000, 10000",
         "auto-compaction-retention, 1h, 1h"
     })
-    void givesValuesTheFormThatEtcdTakes(String flag, String text, String value) {
+    void convertsValuesToEtcdFormat(String flag, String text, String value) {
         assertThat(EtcdFlag.parse(flag).value(text)).isEqualTo(value);
     }
 }

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 class EtcdVersionTest {
     @ParameterizedTest
     @ValueSource(strings = {"3.4.23", "3.5.35", "3.6.16", "3.7.0", "3.7.12"})
-    void readsAVersionOfTheSupportedRangeAndWritesItAlike(String text) {
+    void roundTripsSupportedVersions(String text) {
         assertThat(EtcdVersion.parse(text)).hasToString(text);
     }
 
@@ -22,21 +22,19 @@ class EtcdVersionTest {
             delimiter = '|',
             quoteCharacter = '"',
             value = {
-                "3.5       | '3.5' is not an etcd version: write all three numbers, for example"
+                "3.5       | '3.5' is not an etcd version: use all three numbers, for example"
                         + " 3.5.35",
-                "v3.6.14   | 'v3.6.14' is not an etcd version: write it without the v, as 3.6.14",
-                "latest    | 'latest' is not an etcd version: write three numbers, for example"
+                "v3.6.14   | 'v3.6.14' is not an etcd version: remove the v and use 3.6.14",
+                "latest    | 'latest' is not an etcd version: use three numbers, for example"
                         + " 3.6.16",
-                "3.6.14-rc | only released versions are run, for example 3.6.16",
-                "3.7.0+x   | only released versions are run, for example 3.7.3",
-                "3.99.0    | etcd 3.99.0 is not supported: choose one from 3.4.23 to 3.7.x, for"
-                        + " example 3.6.16",
-                "3.4.22    | etcd 3.4.22 is not supported: choose one from 3.4.23 to 3.7.x, for"
-                        + " example 3.4.45",
+                "3.6.14-rc | only released versions are supported, for example 3.6.16",
+                "3.7.0+x   | only released versions are supported, for example 3.7.3",
+                "3.99.0    | etcd 3.99.0 is not supported: use 3.4.23 to 3.7.x, for example 3.6.16",
+                "3.4.22    | etcd 3.4.22 is not supported: use 3.4.23 to 3.7.x, for example 3.4.45",
                 "4.6.0     | etcd 4.6.0 is not supported",
                 "2.7.0     | etcd 2.7.0 is not supported",
             })
-    void refusesWhatItCannotRunAndSaysWhatToWrite(String text, String message) {
+    void rejectsUnsupportedVersionsWithSuggestion(String text, String message) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> EtcdVersion.parse(text))
                 .withMessageContaining(message);
@@ -58,19 +56,19 @@ class EtcdVersionTest {
                 "vv3.6.1",
                 "٣.٦.١"
             })
-    void refusesTextThatMerelyLooksLikeAVersion(String text) {
+    void rejectsMalformedVersions(String text) {
         assertThatIllegalArgumentException().isThrownBy(() -> EtcdVersion.parse(text));
     }
 
     @Test
-    void readsWhatAnEtcdReportsAboutItselfThoughItWouldNotBeRunHere() {
+    void parsesReportedVersionsEvenIfUnsupported() {
         assertThat(EtcdVersion.reported("3.4.0")).contains(new EtcdVersion(3, 4, 0));
         assertThat(EtcdVersion.reported("3.8.0-rc.1")).contains(new EtcdVersion(3, 8, 0));
         assertThat(EtcdVersion.reported("not_decided")).isEmpty();
     }
 
     @Test
-    void comparesNumbersAndNotText() {
+    void comparesNumerically() {
         assertThat(
                         Stream.of("3.6.16", "3.5.35", "3.6.9", "3.4.23")
                                 .map(EtcdVersion::parse)
@@ -88,7 +86,7 @@ class EtcdVersionTest {
         "3.6.11, true",
         "3.7.0, true"
     })
-    void knowsWhichVersionsTakeALearnerWhileAVoterIsDown(String version, boolean expected) {
+    void identifiesVersionsThatAddLearnerWhileVoterIsDown(String version, boolean expected) {
         assertThat(EtcdVersion.parse(version).addsLearnerWithAVoterDown()).isEqualTo(expected);
     }
 
@@ -101,32 +99,32 @@ class EtcdVersionTest {
         "3.6.0, true",
         "3.7.0, true"
     })
-    void knowsWhichVersionsGiveAHashWhereTheyAreCompacted(String version, boolean expected) {
+    void identifiesVersionsThatHashAtCompactionRevision(String version, boolean expected) {
         assertThat(EtcdVersion.parse(version).hashesAtCompactRevision()).isEqualTo(expected);
     }
 
     @ParameterizedTest
     @CsvSource({"3.4.45, false", "3.5.0, true", "3.7.3, true"})
-    void knowsWhatCameWith35(String version, boolean expected) {
+    void identifiesFeaturesAddedIn35(String version, boolean expected) {
         assertThat(EtcdVersion.parse(version).restoresWithEtcdutl()).isEqualTo(expected);
         assertThat(EtcdVersion.parse(version).listsMembersLinearizably()).isEqualTo(expected);
     }
 
     @ParameterizedTest
     @CsvSource({
-        "3.5.0, unlike the others",
-        "3.5.2, unlike the others",
+        "3.5.0, inconsistent data",
+        "3.5.2, inconsistent data",
         "3.5.3, lose an acknowledged write",
         "3.5.5, loses users and roles"
     })
-    void saysWhyAVersionIsNoTarget(String version, String reason) {
+    void explainsWhyVersionIsUnsafe(String version, String reason) {
         assertThat(EtcdVersion.parse(version).refusedAsTarget())
                 .hasValueSatisfying(text -> assertThat(text).contains(reason));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"3.4.23", "3.5.6", "3.5.35", "3.6.0", "3.6.16", "3.7.3"})
-    void hasNothingAgainstOtherVersions(String version) {
+    void acceptsVersionsWithoutKnownDataLossBugs(String version) {
         assertThat(EtcdVersion.parse(version).refusedAsTarget()).isEmpty();
     }
 }

@@ -26,12 +26,12 @@ class FlagNamesTest {
                             "max-request-bytes"));
 
     @Test
-    void takesFlagsThatTheVersionHas() {
+    void acceptsKnownFlags() {
         assertThat(problems("snapshot-count: 10000")).isEmpty();
     }
 
     @Test
-    void namesPlaceFlagVersionAndWhatIsNear() {
+    void reportsUnknownFlagWithPositionVersionAndSuggestion() {
         assertThat(problems("snapshot-cuont: 10000"))
                 .containsExactly(
                         "16:7: spec.etcd.flags.snapshot-cuont: etcd 3.6.16 has no flag"
@@ -39,7 +39,7 @@ class FlagNamesTest {
     }
 
     @Test
-    void namesAllThatAreNear() {
+    void suggestsAllCloseMatches() {
         assertThat(problems("auto-compaction-mod: 1").getFirst())
                 .endsWith("did you mean auto-compaction-mode?");
         assertThat(new DidYouMean("abcdefgx").closest(Set.of("abcdefgz", "abcdefgy", "other"), 3))
@@ -47,40 +47,40 @@ class FlagNamesTest {
     }
 
     @Test
-    void namesAFlagThatIsNoLongerExperimental() {
+    void suggestsFlagWithoutExperimentalPrefix() {
         assertThat(problems("experimental-compact-hash-check-time: 1m").getFirst())
-                .endsWith("; etcd 3.6.16 calls it compact-hash-check-time");
+                .endsWith("; in etcd 3.6.16 the flag is named compact-hash-check-time");
     }
 
     @Test
-    void namesTheListWhenNothingIsNear() {
+    void refersToHelpWithoutCloseMatch() {
         assertThat(problems("enable-v2: true").getFirst())
                 .endsWith(
-                        "etcd 3.6.16 has no flag enable-v2; remove it; quorate etcd list shows"
-                                + " where etcd 3.6.16 is, and its --help lists the flags");
+                        "etcd 3.6.16 has no flag enable-v2; remove the flag, or check the --help of"
+                                + " etcd 3.6.16 (quorate etcd list shows its path)");
     }
 
     @Test
-    void findsEveryUnknownFlagAtOnce() {
+    void reportsAllUnknownFlags() {
         assertThat(problems("wal-segments: 1\n      raft-mode: 2")).hasSize(2);
     }
 
     @Test
-    void refusesAVersionThatIsNotTheOneThatWasAsked() {
-        var text = specification("snapshot-count: 1").with("3.6.16", "3.5.35");
+    void rejectsVersionThatChangedAfterFlagsWereListed() {
+        var text = spec("snapshot-count: 1").with("3.6.16", "3.5.35");
 
         assertThat(problems(text))
                 .containsExactly(
-                        "6:12: spec.version: changed from 3.6.16 to 3.5.35 while it was read; run"
-                                + " the command again");
+                        "6:12: spec.version: changed from 3.6.16 to 3.5.35 while the file was being"
+                                + " read; run the command again");
     }
 
     @Test
-    void checksNothingWithoutKnowingTheFlags() {
-        assertThat(specification("no-such-flag: 1").problems()).isEmpty();
+    void skipsCheckWithoutFlagList() {
+        assertThat(spec("no-such-flag: 1").problems()).isEmpty();
     }
 
-    private static SpecText specification(String flags) {
+    private static SpecText spec(String flags) {
         return new SpecText(
                 """
                 apiVersion: quorate.dev/v1
@@ -104,7 +104,7 @@ class FlagNamesTest {
     }
 
     private static List<String> problems(String flags) {
-        return problems(specification(flags));
+        return problems(spec(flags));
     }
 
     private static List<String> problems(SpecText text) {

@@ -37,7 +37,7 @@ class StoreAddressTest {
     }
 
     @Test
-    void tellsBucketsOfOneNameOnTwoServersApart() {
+    void identityDistinguishesSameBucketOnDifferentServers() {
         var one = Options.parse(Optional.of("https://one.example.com"), NOTHING, true, NOTHING);
         var two = Options.parse(Optional.of("https://two.example.com"), NOTHING, true, NOTHING);
 
@@ -68,39 +68,39 @@ class StoreAddressTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "s3://                      | names no bucket",
-                "s3:///p                    | names no bucket",
-                "s3://B_UCKET               | not a bucket's name",
-                "s3://Backups/p             | not a bucket's name",
-                "s3://ab                    | not a bucket's name",
-                "s3://a..b                  | not a bucket's name",
-                "s3://-bucket               | not a bucket's name",
+                "s3://                      | has no bucket",
+                "s3:///p                    | has no bucket",
+                "s3://B_UCKET               | not a valid bucket name",
+                "s3://Backups/p             | not a valid bucket name",
+                "s3://ab                    | not a valid bucket name",
+                "s3://a..b                  | not a valid bucket name",
+                "s3://-bucket               | not a valid bucket name",
                 "s3://10.0.0.1/p            | looks like an IP address",
-                "s3://bucket/../x           | part '..'",
-                "s3://bucket/a/./x          | part '.'",
-                "s3://bucket//a//           | empty part",
-                "s3://bucket//              | empty part",
-                "s3://bucket/a b            | characters that stores treat differently",
-                "s3://bucket/a+b            | characters that stores treat differently",
-                "s3://bucket/a%2Fb          | characters that stores treat differently",
-                "s3://bucket/ä              | characters that stores treat differently",
-                "s3://key:secret@bucket/p   | names keys or a port",
-                "https://b.s3.amazonaws.com | is a web address",
-                "http://127.0.0.1:9000/b    | is a web address",
-                "file://relative/dir        | does not name an absolute path",
-                "file://./dir               | does not name an absolute path",
-                "file://~/dir               | does not name an absolute path",
-                "file://                    | does not name an absolute path",
-                "file:/dir                  | has not two slashes",
+                "s3://bucket/../x           | path segment '..'",
+                "s3://bucket/a/./x          | path segment '.'",
+                "s3://bucket//a//           | empty path segment",
+                "s3://bucket//              | empty path segment",
+                "s3://bucket/a b            | not portable across S3 stores",
+                "s3://bucket/a+b            | not portable across S3 stores",
+                "s3://bucket/a%2Fb          | not portable across S3 stores",
+                "s3://bucket/ä              | not portable across S3 stores",
+                "s3://key:secret@bucket/p   | has credentials or a port",
+                "https://b.s3.amazonaws.com | is an HTTP URL",
+                "http://127.0.0.1:9000/b    | is an HTTP URL",
+                "file://relative/dir        | is not an absolute path",
+                "file://./dir               | is not an absolute path",
+                "file://~/dir               | is not an absolute path",
+                "file://                    | is not an absolute path",
+                "file:/dir                  | needs two slashes",
                 "file:///                   | root of the file system",
-                "file:///a/../b             | part '..'",
-                "file:///a//b               | empty part",
+                "file:///a/../b             | path segment '..'",
+                "file:///a//b               | empty path segment",
                 "file:///a%20b              | percent-encoded",
                 "/srv/backups               | has no scheme",
-                "gs://bucket                | is unknown",
-                "''                         | is unknown",
+                "gs://bucket                | has no supported scheme",
+                "''                         | has no supported scheme",
             })
-    void refusesABadAddressAndSaysWhy(String text, String why) {
+    void rejectsInvalidAddressWithReason(String text, String why) {
         assertThatThrownBy(() -> StoreAddress.parse(text))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
@@ -112,7 +112,7 @@ class StoreAddressTest {
     }
 
     @Test
-    void refusesControlCharactersWithoutRepeatingThem() {
+    void rejectsControlCharactersWithoutEchoingThem() {
         assertThatThrownBy(() -> StoreAddress.parse("file:///srv/a\u001b[2Jb\n"))
                 .isInstanceOf(OperatorException.class)
                 .hasMessageContaining("control characters")
@@ -120,7 +120,7 @@ class StoreAddressTest {
     }
 
     @Test
-    void refusesAPrefixThatLeavesNoRoomForOurKeys() {
+    void rejectsOverlongPrefix() {
         assertThatThrownBy(() -> StoreAddress.parse("s3://bucket/" + "a".repeat(513)))
                 .hasMessageContaining("513 bytes");
         assertThat(StoreAddress.parse("s3://bucket/" + "a".repeat(512))).isNotNull();
@@ -135,20 +135,20 @@ class StoreAddressTest {
                 "gopher://host                  | https:// or http://",
                 "s3.example.com                 | https:// or http://",
                 "''                             | https:// or http://",
-                "https://                       | is not an address",
-                "https:///path                  | names no host",
+                "https://                       | is not a valid URL",
+                "https:///path                  | has no host",
                 "https://user:sesame@host       | user or password",
-                "https://user:sesame@ho st      | is not an address",
-                "https://host/bucket            | has the path /bucket",
+                "https://user:sesame@ho st      | is not a valid URL",
+                "https://host/bucket            | must not contain a path: /bucket",
                 "https://host?region=x          | query or fragment",
                 "https://host/#x                | query or fragment",
-                "https://host:0                 | has the port 0",
-                "https://host:99999             | has the port 99999",
+                "https://host:0                 | has the invalid port 0",
+                "https://host:99999             | has the invalid port 99999",
                 "http://169.254.169.254         | metadata service",
                 "http://169.254.169.254:80/     | metadata service",
                 "http://[fd00:ec2::254]         | metadata service",
             })
-    void refusesABadEndpointWithoutRepeatingAPassword(String text, String why) {
+    void rejectsInvalidEndpointWithoutEchoingPassword(String text, String why) {
         assertThatThrownBy(() -> Options.parse(Optional.of(text), NOTHING, false, NOTHING))
                 .isInstanceOf(OperatorException.class)
                 .hasMessageContaining(why)
@@ -156,32 +156,32 @@ class StoreAddressTest {
     }
 
     @Test
-    void refusesKeysInTheAddressWithoutRepeatingThem() {
+    void rejectsCredentialsInAddressWithoutEchoingThem() {
         assertThatThrownBy(() -> StoreAddress.parse("s3://AKIA123:sesame@bucket/p"))
                 .hasMessageNotContainingAny("AKIA123", "sesame");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", " ", "EU-1", "eu_1", "eu 1"})
-    void refusesARegionThatNoStoreHas(String region) {
+    void rejectsInvalidRegion(String region) {
         assertThatThrownBy(() -> Options.parse(NOTHING, Optional.of(region), false, NOTHING))
                 .isInstanceOf(OperatorException.class)
                 .hasMessageContaining("region");
     }
 
     @Test
-    void refusesAnEmptyNameOfACaFile() {
+    void rejectsEmptyCaFile() {
         assertThatThrownBy(() -> Options.parse(NOTHING, NOTHING, false, Optional.of("")))
                 .isInstanceOf(OperatorException.class)
                 .hasMessageContaining("CA file");
     }
 
     @Test
-    void refusesOptionsOfS3ForADirectory() {
+    void rejectsS3OptionsForDirectory() {
         var options = Options.parse(NOTHING, Optional.of("eu-1"), false, NOTHING);
 
         assertThatThrownBy(() -> StoreAddress.parse("file:///srv/backups", options))
                 .isInstanceOf(OperatorException.class)
-                .hasMessageContaining("is a directory, but options for S3 were given");
+                .hasMessageContaining("is a directory, but S3 options were given");
     }
 }
