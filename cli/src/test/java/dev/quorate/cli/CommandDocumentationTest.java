@@ -15,6 +15,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Every command has complete help, and the reference page matches the help.
@@ -34,6 +35,10 @@ class CommandDocumentationTest {
         return CommandReference.pages(ROOT)
                 .map(page -> Named.of(page.command().qualifiedName(), page));
     }
+
+    /// Matches a call of `ClusterOption.required()`, directly or through a base class.
+    private static final Pattern REQUIRES_CLUSTER =
+            Pattern.compile("\\.required\\(\\)|openForWriting\\(\\)|extends MemberProcessCommand");
 
     @Test
     void referenceIsCurrent() throws IOException {
@@ -93,7 +98,7 @@ class CommandDocumentationTest {
                 SOURCES.resolve(
                         page.command().userObject().getClass().getName().replace('.', '/')
                                 + ".java");
-        var required = Files.readString(source).contains(".required()");
+        var required = REQUIRES_CLUSTER.matcher(Files.readString(source)).find();
 
         assertThat(page.synopsis()).contains("-c NAME");
         assertThat(page.synopsis().contains("-c NAME]"))

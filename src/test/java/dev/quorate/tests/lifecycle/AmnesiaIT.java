@@ -84,7 +84,7 @@ class AmnesiaIT {
                     .expectRefusal(6, "its ID must not be reused", "quorate restore plan");
             // A member without a quorum does not serve its clients at all after a start.
             quorate.run("member", "replace", "lagging-1", "-c", "lagging", "--yes")
-                    .expectRefusal(10, "no member of cluster lagging told who its members are");
+                    .expectRefusal(10, "cannot get the member list of cluster \"lagging\"");
             expectNothingStarted(cluster, List.of("local-1", "local-2"));
 
             bringBack(cluster, "local-2", second);

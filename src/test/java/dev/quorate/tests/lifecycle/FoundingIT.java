@@ -12,12 +12,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// Clusters whose founding was refused or interrupted, and then asked for in another way.
+/// Tests repeating a refused or interrupted creation with different arguments.
 class FoundingIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @Test
-    void aPlaceThatWasRefusedIsCorrectedInTheSpecification() throws Exception {
+    void refusedCreationSucceedsAfterTheDataDirectoryIsCorrected() throws Exception {
         var first = quorate.create("first", 1, "3.6.16");
         quorate.done("backup", "now", "-c", "first");
         var taken = first.dataDirectory("local-1");
@@ -54,14 +54,14 @@ class FoundingIT {
     }
 
     @Test
-    void whatWasBegunIsNotSilentlyMadeInsteadOfWhatIsAskedForNow() throws Exception {
+    void refusesToResumeInterruptedCreationWithADifferentSpec() throws Exception {
         var cluster = quorate.cluster("begun", "3.6.16");
         var first = quorate.begin("cluster", "create", "begun", "--local", "1");
         assertThat(first.reaches(() -> cluster.journalLines() > 2)).isTrue();
         first.kill();
 
         quorate.run("cluster", "create", "begun", "--local", "3")
-                .expectRefusal(6, "1 members of etcd 3.6.16", "quorate cluster destroy begun");
+                .expectRefusal(6, "(1 member, etcd 3.6.16)", "quorate cluster destroy begun");
         quorate.done("cluster", "create", "begun", "--local", "1");
 
         assertThat(cluster.status().path("quorum").path("voters").asInt()).isEqualTo(1);

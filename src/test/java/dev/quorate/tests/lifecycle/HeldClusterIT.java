@@ -34,7 +34,9 @@ class HeldClusterIT {
         assertThat(shown.path("operation").path("what").asString())
                 .isEqualTo("cluster scale 3 -c held");
 
-        assertThat(patient.reaches(() -> patient.errors().contains("waiting for cluster scale 3")))
+        assertThat(
+                        patient.reaches(
+                                () -> patient.errors().contains("Waiting for \"cluster scale 3")))
                 .isTrue();
         first.kill();
         patient.await().expect(0);

@@ -14,30 +14,30 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import java.io.IOException;
 import java.nio.file.Files;
 
-/// Single members that lead, come and go by command, while clients write.
+/// Moves leadership and adds and removes members while a client writes.
 class MemberCommandsIT {
     private static final String NAME = "single";
 
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @Test
-    void membersLeadComeAndGoAndNoWriteIsLost() throws Exception {
+    void memberChangesLoseNoAcknowledgedWrite() throws Exception {
         var cluster = quorate.create(NAME, 3, "3.6.16");
         try (var writer = Writer.to(cluster)) {
             movesTheLeadership(cluster);
-            promotesWhatAnInterruptedAdditionHasLeft(cluster);
+            promotesLearnerOfInterruptedAdd(cluster);
             quorate.done("member", "remove", "single-4", "-c", NAME, "--yes");
             expectVoters(cluster, 3);
             addsAVoterAndWarns(cluster);
-            purgesWhatWasSetAside();
-            appliesAChangedSpecification(cluster);
+            purgesQuarantinedData();
+            appliesChangedSpec(cluster);
             writer.awaitProgress();
             writer.verifyAllPresent(cluster);
         }
 
         cluster.memberProcesses().forEach(MemberProcess::kill);
         quorate.run("member", "add", "-c", NAME, "--yes")
-                .expectRefusal(10, "no member of cluster single told who its members are");
+                .expectRefusal(10, "cannot get the member list of cluster \"single\"");
     }
 
     private void movesTheLeadership(ManagedCluster cluster) {
@@ -48,8 +48,7 @@ class MemberCommandsIT {
         assertThat(cluster.status().path("leader").asString()).isNotEmpty().isNotEqualTo(before);
     }
 
-    private void promotesWhatAnInterruptedAdditionHasLeft(ManagedCluster cluster)
-            throws IOException {
+    private void promotesLearnerOfInterruptedAdd(ManagedCluster cluster) throws IOException {
         var adding = quorate.begin("member", "add", "-c", NAME, "--yes");
         assertThat(adding.reaches(() -> cluster.hasDone("StartMember", "single-4"))).isTrue();
         adding.kill();
@@ -68,8 +67,8 @@ class MemberCommandsIT {
                 .hasSize(5);
     }
 
-    private void purgesWhatWasSetAside() {
-        var aside =
+    private void purgesQuarantinedData() {
+        var quarantined =
                 quorate.done("member", "quarantine", "list", "-c", NAME, "-o", "json")
                         .json()
                         .path("items")
@@ -79,24 +78,24 @@ class MemberCommandsIT {
                 "member",
                 "quarantine",
                 "purge",
-                aside.path("host").asString(),
-                aside.path("name").asString(),
+                quarantined.path("host").asString(),
+                quarantined.path("name").asString(),
                 "-c",
                 NAME,
                 "--confirm",
                 NAME);
 
         assertThat(quorate.done("member", "quarantine", "list", "-c", NAME).out())
-                .doesNotContain(aside.path("name").asString());
+                .doesNotContain(quarantined.path("name").asString());
     }
 
-    /// Fewer members at once; another flag only once somebody restarts them.
-    private void appliesAChangedSpecification(ManagedCluster cluster) throws IOException {
-        var kept = Files.readString(cluster.directory().resolve("cluster.yaml"));
+    /// Checks that a lower member count applies at once, and a changed flag only after a restart.
+    private void appliesChangedSpec(ManagedCluster cluster) throws IOException {
+        var stored = Files.readString(cluster.directory().resolve("cluster.yaml"));
         var changed =
                 Files.writeString(
                         quorate.home().resolve("changed.yaml"),
-                        kept.replace("members: 4", "members: 3")
+                        stored.replace("members: 4", "members: 3")
                                 .replaceFirst("quota: \\S+", "quota: 3GiB"));
 
         var applied =
@@ -106,7 +105,8 @@ class MemberCommandsIT {
         assertThat(applied.out()).contains("3/3 members healthy");
         assertThat(applied.err())
                 .contains(
-                        "single-1 runs with its old flags: --quota-backend-bytes is ",
+                        "single-1 needs a restart to apply changed flags: --quota-backend-bytes is"
+                                + " ",
                         "next:  quorate member restart -c single");
         expectVoters(cluster, 3);
     }

@@ -56,7 +56,7 @@ class ResumedOperationIT {
         assertThat(quorate.done("ops", "show", id, "-o", "json").out())
                 .contains("all hosts were empty", "\"state\" : \"CLOSED\"");
         assertThat(quorate.run("ops", "resume", id, "--yes").expect(6).err())
-                .contains("has ended: 1/1 members healthy");
+                .contains("already finished (1/1 members healthy)");
     }
 
     private static String id(String words) {

@@ -27,8 +27,12 @@ public final class IncompleteLifecycle {
                 ? Optional.of(
                         new Refuse(
                                 ErrorCode.NOT_BOOTSTRAPPED,
-                                "the creation or restore of cluster \"%s\" has not finished"
-                                        .formatted(cluster.name()),
+                                "the %s of cluster \"%s\" has not finished"
+                                        .formatted(
+                                                cluster.record().origin().isEmpty()
+                                                        ? "creation"
+                                                        : "restore",
+                                                cluster.name()),
                                 "%s  # resume it\nquorate cluster destroy %s  # or abandon it"
                                         .formatted(resumeCommand(cluster), cluster.name())))
                 : Optional.empty();

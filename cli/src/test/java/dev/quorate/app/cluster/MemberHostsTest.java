@@ -19,12 +19,12 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// Which host a person may name for a new member.
+/// Tests which hosts can take a new member.
 class MemberHostsTest {
     private static final HostSpec HOST =
             new HostSpec("h1", "10.0.0.1", "", true, 2379, 2380, Path.of("/data/1"));
 
-    /// Its host is empty, and listed with these members.
+    /// Returns a view with one empty host and the given member list.
     private static ClusterView of(List<Member> members) {
         return new ClusterView(
                 Instant.parse("2026-01-01T12:00:00Z"),
@@ -32,9 +32,9 @@ class MemberHostsTest {
                 List.of(HostView.empty(HOST)));
     }
 
-    /// etcd takes no second member with its peer URL.
+    /// etcd rejects a second member with the same peer URL.
     @Test
-    void theHostOfAMemberOfWhichNothingIsLeftIsNotFree() {
+    void emptyHostIsNotFreeWhileAMemberHasItsPeerUrl() {
         var member = new Member(new MemberId(1), "c-1", List.of(HOST.peerUrl()), List.of(), false);
 
         MemberHosts.requireVacant(of(List.of()), "h1", "c");
@@ -43,7 +43,9 @@ class MemberHostsTest {
                         OperatorException.class,
                         refused -> {
                             assertThat(refused.code()).isEqualTo(ErrorCode.HOST_OCCUPIED);
-                            assertThat(refused.problem()).contains("it belongs to member c-1");
+                            assertThat(refused.problem())
+                                    .contains(
+                                            "member c-1 has no data there but is still registered");
                         });
     }
 }

@@ -23,27 +23,27 @@ class PauseServiceTest {
     private static final Instant NOW = Instant.parse("2026-01-01T12:00:00Z");
 
     @Test
-    void anOrderGoesWithItsMemberWhereHostsWereRenamed() {
-        var exchanged =
+    void maintenanceFollowsItsMemberWhenHostsAreRenamed() {
+        var swapped =
                 new ClusterView(
                         NOW,
                         Optional.empty(),
-                        List.of(carrying("h1", "c-2"), carrying("h2", "c-1")));
+                        List.of(hostWith("h1", "c-2"), hostWith("h2", "c-1")));
         var first = new Maintenance("c-1", "ann", NOW, NOW.plusSeconds(60));
         var second = new Maintenance("c-2", "bob", NOW, NOW.plusSeconds(60));
 
-        assertThat(placed(exchanged, Map.of("h1", first))).isEqualTo(Map.of("h2", first));
-        assertThat(placed(exchanged, Map.of("h1", first, "h2", second)))
+        assertThat(byCurrentHost(swapped, Map.of("h1", first))).isEqualTo(Map.of("h2", first));
+        assertThat(byCurrentHost(swapped, Map.of("h1", first, "h2", second)))
                 .isEqualTo(Map.of("h1", second, "h2", first));
-        assertThat(placed(exchanged, Map.of("h2", first))).isEqualTo(Map.of("h2", first));
+        assertThat(byCurrentHost(swapped, Map.of("h2", first))).isEqualTo(Map.of("h2", first));
     }
 
-    private static Map<String, Maintenance> placed(
-            ClusterView view, Map<String, Maintenance> orders) {
-        return PauseService.byCurrentHost(orders, view);
+    private static Map<String, Maintenance> byCurrentHost(
+            ClusterView view, Map<String, Maintenance> stored) {
+        return PauseService.byCurrentHost(stored, view);
     }
 
-    private static HostView carrying(String host, String member) {
+    private static HostView hostWith(String host, String member) {
         var identity = new DataOwner(true, "us", "run-1", member, Optional.empty(), Stage.JOINED);
         return new HostView(
                 new HostSpec(host, "10.0.0.1", "", true, 2379, 2380, Path.of("/data")),
@@ -52,6 +52,6 @@ class PauseServiceTest {
                 Optional.empty(),
                 Data.PRESENT,
                 Optional.empty(),
-                new NoResponse("nothing answers"));
+                new NoResponse("no response"));
     }
 }

@@ -21,47 +21,48 @@ class QuarantineServiceTest {
 
     private Shell shell;
     private String host = "";
-    private Path aside = Path.of("");
+    private Path quarantined = Path.of("");
 
     @BeforeEach
-    void setDataAside() throws IOException {
+    void quarantineData() throws IOException {
         shell = new Shell(directory.resolve("home"));
         shell.found("dev");
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             var at = cluster.spec().hosts().getFirst();
             Files.createDirectories(at.dataDir().resolve("member/wal"));
             host = at.name();
-            aside = cluster.hosts().quarantine(at, "removed").orElseThrow();
+            quarantined = cluster.hosts().quarantine(at, "removed").orElseThrow();
         }
     }
 
     private Shell.Result purge(Shell by, String confirmation) {
-        var command = "member quarantine purge %s %s -c dev ".formatted(host, aside.getFileName());
+        var command =
+                "member quarantine purge %s %s -c dev ".formatted(host, quarantined.getFileName());
         return by.type((command + confirmation).split(" "));
     }
 
     @Test
-    void onTheFirstDayAYesIsNotEnough() {
+    void purgeOfRecentDataRequiresTheClusterName() {
         var refused = purge(shell, "--yes");
         assertThat(refused.exit()).isEqualTo(7);
         assertThat(refused.err()).contains("--confirm dev");
-        assertThat(aside).exists();
+        assertThat(quarantined).exists();
 
         assertThat(purge(shell, "--confirm dev").exit()).isZero();
-        assertThat(aside).doesNotExist();
+        assertThat(quarantined).doesNotExist();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"--yes", "--confirm dev"})
-    void laterItIs(String confirmation) {
+    void purgeAfterADayAcceptsEitherConfirmation(String confirmation) {
         var tomorrow = InstantSource.offset(InstantSource.system(), Duration.ofDays(1));
 
         assertThat(purge(new Shell(shell.home(), tomorrow), confirmation).exit()).isZero();
-        assertThat(aside).doesNotExist();
+        assertThat(quarantined).doesNotExist();
     }
 
     @Test
-    void aFullDiskIsNamedWithWhatElseFreesSpace() {
+    void fullDiskErrorSuggestsHowToFreeSpace() {
         var full = new IOException("No space left on device");
 
         assertThat(QuarantineService.diskFull(full, shell.home()))

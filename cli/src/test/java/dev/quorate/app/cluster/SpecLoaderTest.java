@@ -26,8 +26,8 @@ class SpecLoaderTest {
                 "http://minio.example.com:9000,"
                         + " age1zvkyg2lqzraa2lnjvqej32nkuu0ues2s82hzrye869xeexvn73equnujwj, false"
             })
-    void warnsWhenOthersCanReadBackupsOnTheirWay(String endpoint, String recipient, boolean warns)
-            throws IOException {
+    void warnsAboutUnencryptedUploadsToARemoteStore(
+            String endpoint, String recipient, boolean warns) throws IOException {
         var file = directory.resolve("dev.yaml");
         Files.writeString(
                 file,
@@ -56,11 +56,11 @@ class SpecLoaderTest {
         assertThat(read.err())
                 .doesNotContain("error")
                 .satisfies(
-                        said -> assertThat(said.contains("unencrypted by http")).isEqualTo(warns));
+                        err -> assertThat(err.contains("unencrypted over HTTP")).isEqualTo(warns));
     }
 
     @Test
-    void refusesAHostWithAnAddressThatThisMachineDoesNotHave() throws IOException {
+    void refusesLocalHostWithForeignAddress() throws IOException {
         var file = directory.resolve("dev.yaml");
         Files.writeString(
                 file,

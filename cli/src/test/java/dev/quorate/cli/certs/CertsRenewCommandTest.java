@@ -100,7 +100,7 @@ class CertsRenewCommandTest {
         assertThat(document)
                 .contains(
                         "\"kind\" : \"renew\"",
-                        "\"person\" : \""
+                        "\"user\" : \""
                                 + dev.quorate.app.Caller.of(shell.environment().variables()).user(),
                         "\"closed\" : true");
     }

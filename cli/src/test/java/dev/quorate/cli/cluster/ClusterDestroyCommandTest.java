@@ -14,12 +14,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// The end of a cluster whose restore was killed before any member had its data.
+/// Tests destroying a cluster whose restore was killed before any member had its data.
 class ClusterDestroyCommandTest {
     @TempDir Path directory;
 
     @Test
-    void whatWasHalfDoneGoesWithIt() throws IOException {
+    void removesPartiallyRestoredData() throws IOException {
         var shell = new Shell(directory.resolve("home"));
         var version = EtcdVersion.DEFAULT.toString();
         var release = EtcdCommandsTest.release(directory, version).toString();
@@ -27,12 +27,12 @@ class ClusterDestroyCommandTest {
         shell.found("dev");
         var home = shell.environment().app().stateDirectory().cluster("dev").orElseThrow();
         home.write(home.record().in(State.BOOTSTRAPPING));
-        var half = Files.createDirectories(shell.home().resolve("data/.dev-1.restoring/member"));
+        var partial = Files.createDirectories(shell.home().resolve("data/.dev-1.restoring/member"));
 
         var destroyed = shell.type("cluster", "destroy", "dev", "--confirm", "dev");
 
         assertThat(destroyed.exit()).as(destroyed.err()).isZero();
-        assertThat(half.getParent()).doesNotExist();
+        assertThat(partial.getParent()).doesNotExist();
         assertThat(home.record().state()).isEqualTo(State.DESTROYED);
     }
 }

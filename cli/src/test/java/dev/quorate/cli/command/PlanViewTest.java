@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// A plan as a person reads it.
+/// Tests the text of a plan.
 class PlanViewTest {
     private static final Quorum QUORUM = new Quorum(3, 2);
 
@@ -23,18 +23,31 @@ class PlanViewTest {
     }
 
     @Test
-    void aShortStepIsOneLine() {
-        var plan = new PlanPreview(List.of(stop("it is asked for")), new Converged("all is so"));
+    void printsShortStepOnOneLine() {
+        var plan = new PlanPreview(List.of(stop("requested")), new Converged("done"));
 
         assertThat(PlanView.lines(plan))
                 .singleElement()
                 .asString()
-                .startsWith("  1. stop dev-1")
-                .endsWith(": it is asked for   [2/3 healthy, 2 required]");
+                .startsWith("  1. Stop dev-1")
+                .endsWith(": requested   [2/3 healthy, 2 required]");
     }
 
     @Test
-    void nothingIsWiderThanAPersonsWindow() {
+    void printsQuorumOnlyWhereItChanges() {
+        var lost = new Quorum(3, 1);
+        var third = new Proceed(new StopMember("h2", "dev-2"), "requested", QUORUM, lost);
+        var plan =
+                new PlanPreview(
+                        List.of(stop("first"), stop("second"), third), new Converged("done"));
+        var lines = PlanView.lines(plan);
+        assertThat(lines.get(0)).endsWith("[" + QUORUM + "]");
+        assertThat(lines.get(1)).endsWith(": second");
+        assertThat(lines.get(2)).endsWith("[" + lost + "]");
+    }
+
+    @Test
+    void wrapsLongLines() {
         var reason = "because of a reason that takes many words ".repeat(5).strip();
         var plan =
                 new PlanPreview(
@@ -45,8 +58,8 @@ class PlanViewTest {
 
         assertThat(lines)
                 .allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(Text.COLUMNS_MAX));
-        assertThat(lines.stream().filter(line -> line.matches("  (\\d\\.|then) .*"))).hasSize(3);
+        assertThat(lines.stream().filter(line -> line.matches("  (\\d\\.|Then) .*"))).hasSize(3);
         assertThat(String.join(" ", lines).replaceAll(" +", " "))
-                .contains(reason + " [" + QUORUM + "]", "then it stops: " + reason);
+                .contains(reason + " [" + QUORUM + "]", "Then refused: " + reason);
     }
 }

@@ -104,8 +104,8 @@ class WhatToTypeNextTest {
     private Shell.Result goOn(Shell.Result told) {
         var named =
                 Pattern.compile(
-                                "go on with it: quorate (.+); or give it up: quorate cluster"
-                                        + " destroy dev")
+                                "quorate (.+)  # resume it\\s+quorate cluster destroy dev  # or"
+                                        + " abandon it")
                         .matcher(told.err());
         assertThat(named.find()).as(told.err()).isTrue();
         return shell.type((named.group(1) + " --dry-run").split(" "));
@@ -132,7 +132,7 @@ class WhatToTypeNextTest {
         assertThat(result.err()).doesNotContain("restore");
         var again = goOn(result);
         assertThat(again.exit()).as(again.err()).isZero();
-        assertThat(again.out()).contains("Would create dev: 1 members");
+        assertThat(again.out()).contains("Would create cluster \"dev\": 1 member,");
     }
 
     private static void begin(Cluster cluster, Intent intent, String command) throws IOException {
@@ -209,9 +209,9 @@ class WhatToTypeNextTest {
         var result = shell.type(line.split(" "));
 
         assertThat(result.err())
-                .contains(
-                        "finish it: quorate cluster destroy dev; or take it back: quorate cluster"
-                                + " apply -c dev");
+                .containsSubsequence(
+                        "quorate cluster destroy dev  # finish it",
+                        "quorate cluster apply -c dev  # or keep the cluster");
     }
 
     @Test
@@ -257,7 +257,7 @@ class WhatToTypeNextTest {
 
         var unknown = shell.type("ops", "resume", "another");
         assertThat(unknown.exit()).isEqualTo(5);
-        assertThat(unknown.err()).contains("warning: broken: ", "no operation 'another'");
+        assertThat(unknown.err()).contains("warning: broken: ", "operation \"another\" not found");
     }
 
     @Test
@@ -310,7 +310,8 @@ class WhatToTypeNextTest {
         assertThat(plan.exit()).as(plan.err()).isEqualTo(6);
         assertThat(plan.err())
                 .contains(
-                        "as they are in " + shell.home().resolve("clusters/dev/cluster.yaml"),
+                        "copy these hosts unchanged from "
+                                + shell.home().resolve("clusters/dev/cluster.yaml"),
                         "quorate member replace MEMBER --with HOST -c dev")
                 .doesNotContain("member remove");
     }
@@ -359,7 +360,7 @@ class WhatToTypeNextTest {
         var plan = shell.type("cluster", "plan", "dev");
 
         assertThat(plan.exit()).isZero();
-        assertThat(plan.out()).contains("Nothing can be done: ");
+        assertThat(plan.out()).contains("Refused: ");
         assertThat(plan.err()).contains("next:  ");
     }
 

@@ -1,4 +1,4 @@
-package dev.quorate.cli.command;
+package dev.quorate.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,12 +16,12 @@ import java.time.Instant;
 
 class ClusterHistoryTest {
     private static final String COMMAND = "member stop dev-1 dev-2 dev-3 -c dev " + "x".repeat(40);
-    private static final String RESULT = "refused: cannot stop dev-1 because " + "y".repeat(40);
+    private static final String RESULT = "refused: cannot stop dev-1: quorum " + "y".repeat(40);
 
     @TempDir Path directory;
 
     @Test
-    void aTableFitsAWindowAndAWideOneHasAll() throws IOException {
+    void tableFitsTheLineWidthAndWideTableIsComplete() throws IOException {
         var shell = new Shell(directory.resolve("home"));
         shell.found("dev");
         try (var cluster = shell.environment().app().clusters().open("dev")) {
@@ -36,7 +36,7 @@ class ClusterHistoryTest {
         var table = shell.type("cluster", "history", "dev").out();
         var wide = shell.type("cluster", "history", "dev", "-o", "wide").out();
 
-        assertThat(table).contains("member stop dev-1", "refused: cannot stop");
+        assertThat(table).contains("member stop dev-1", "refused: cannot stop dev-1");
         assertThat(table.lines())
                 .allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(Text.COLUMNS_MAX));
         assertThat(wide).contains(COMMAND, RESULT);

@@ -1,9 +1,10 @@
-package dev.quorate.cli.command;
+package dev.quorate.cli.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.cli.Main;
 import dev.quorate.cli.Shell;
+import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.startup.TrainingCluster;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
@@ -34,7 +35,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// What is decided before any member is touched. Stand-ins answer as members do.
+/// Tests the checks and plans that precede any change to a member, against fake members.
 class MemberCommandsTest {
     private static final String NAME = TrainingCluster.NAME;
 
@@ -43,11 +44,11 @@ class MemberCommandsTest {
     private Shell shell;
 
     @BeforeEach
-    void freshHome() {
+    void createShell() {
         shell = new Shell(directory.resolve("home"));
     }
 
-    /// So many voters, all of them well.
+    /// Starts a fake cluster of healthy voters.
     private TrainingCluster serve(int voters) throws IOException {
         var cluster = TrainingCluster.serve(shell.environment(), voters);
         for (var host : spec().hosts()) {
@@ -63,7 +64,8 @@ class MemberCommandsTest {
         }
     }
 
-    /// Stand-ins do not say how far they are: they would seem to have been set back.
+    /// Clears the recorded applied indexes. Fake members report none, so they would appear to have
+    /// been rolled back.
     private void forgetIndexes() throws IOException {
         try (var cluster = shell.environment().app().clusters().open(NAME)) {
             cluster.state().writeAppliedIndexes(Map.of());
@@ -79,20 +81,20 @@ class MemberCommandsTest {
     }
 
     @Test
-    void nobodyIsAddedToSevenVoters() throws IOException {
+    void refusesToAddAnEighthVoter() throws IOException {
         try (var _ = serve(7)) {
             var before = spec();
 
             var added = shell.type("member", "add", "-c", NAME, "--yes");
 
             assertThat(added.exit()).as(added.err()).isEqualTo(6);
-            assertThat(added.err()).contains("has 7 voters, and 7 are the most");
+            assertThat(added.err()).contains("has 7 voters and the maximum is 7");
             assertThat(spec()).isEqualTo(before);
         }
     }
 
     @Test
-    void nobodyIsCountedWhereNobodyAnswers() throws IOException {
+    void refusesToAddWithoutAMemberList() throws IOException {
         serve(3).close();
         var before = spec();
 
@@ -104,7 +106,7 @@ class MemberCommandsTest {
     }
 
     @Test
-    void whatServesUnprovenDataIsNotCalledWell() throws IOException {
+    void statusWarnsAboutUnfinishedBootstrapDespiteHealthyMembers() throws IOException {
         try (var _ = serve(1)) {
             try (var cluster = shell.environment().app().clusters().open(NAME)) {
                 cluster.state().write(cluster.record().in(State.BOOTSTRAPPING));
@@ -114,15 +116,15 @@ class MemberCommandsTest {
 
             assertThat(status.exit()).as(status.out() + status.err()).isEqualTo(3);
             assertThat(status.out()).contains("Health   HEALTHY");
-            assertThat(status.err()).contains("next:  go on with it: ");
+            assertThat(status.err()).contains("  # resume it");
         }
     }
 
     @Test
-    void anAdditionThatWasInterruptedAtItsEndAddsNobodyElse() throws IOException {
+    void repeatingAnAddInterruptedAtItsEndAddsNoSecondMember() throws IOException {
         try (var _ = serve(3)) {
-            var anew = shell.type("member", "add", "-c", NAME, "--dry-run");
-            assertThat(anew.out()).as(anew.err()).contains("steps would be taken");
+            var first = shell.type("member", "add", "-c", NAME, "--dry-run");
+            assertThat(first.out()).as(first.err()).contains("Would take ");
 
             try (var cluster = shell.environment().app().clusters().open(NAME)) {
                 beginAddition(cluster);
@@ -150,39 +152,39 @@ class MemberCommandsTest {
         }
     }
 
-    /// Whoever ran out of time is told to type it again, and the daemon may be faster.
+    /// After a timeout the user is told to repeat the command, but the daemon may finish first.
     @Test
-    void anAdditionThatTheDaemonHasEndedAddsNobodyElse() throws IOException {
+    void repeatingAnAddThatTheDaemonFinishedAddsNoSecondMember() throws IOException {
         try (var _ = serve(3)) {
             endAdditionAsDaemon("3/3 members healthy", List.of(new MemberId(1)));
             var again = shell.type("member", "add", "-c", NAME, "--dry-run");
             assertThat(again.out()).as(again.err()).contains("Nothing to do: 3/3 members healthy");
-            assertThat(again.err()).contains("for another one, type it again");
+            assertThat(again.err()).contains("run the command again to add another member");
 
             try (var cluster = shell.environment().app().clusters().open(NAME)) {
                 beginAddition(cluster).close("3/3 members healthy", Instant.now());
             }
             var another = shell.type("member", "add", "-c", NAME, "--dry-run");
-            assertThat(another.out()).as(another.err()).contains("steps would be taken");
+            assertThat(another.out()).as(another.err()).contains("Would take ");
         }
     }
 
-    /// What is missing is added now: whoever typed it once more would get one too many.
+    /// This run adds the missing member, so advice to run it again would add one too many.
     @Test
-    void anAdditionThatTheDaemonHasGivenUpIsNotCalledDone() throws IOException {
+    void addThatTheDaemonAbandonedIsNotReportedAsFinished() throws IOException {
         try (var _ = serve(3)) {
             endAdditionAsDaemon("refused: no host is empty", List.of());
 
             var again = shell.type("member", "add", "-c", NAME, "--dry-run");
 
             assertThat(again.out()).as(again.err()).contains("Nothing to do: 3/3 members healthy");
-            assertThat(again.err()).doesNotContain("type it again");
+            assertThat(again.err()).doesNotContain("run the command again");
         }
     }
 
-    /// As many hosts as members leave no place for the new one.
+    /// The cluster has as many hosts as members, so the new member needs a spare host.
     @Test
-    void aMemberThatServesGoesOnceItsSuccessorHasItsVote() throws IOException {
+    void removesHealthyMemberOnlyAfterPromotingItsReplacement() throws IOException {
         try (var _ = serve(1)) {
             forgetIndexes();
             var before = spec();
@@ -191,7 +193,7 @@ class MemberCommandsTest {
             var first = shell.type(line.split(" "));
             assertThat(first.exit()).as(first.err()).isZero();
             assertThat(first.err())
-                    .containsSubsequence("on local-2 as a learner", "to voter", "remove local-1");
+                    .containsSubsequence("on local-2 as a learner", "Promote ", "Remove local-1");
             assertThat(spec()).isEqualTo(before);
 
             write(
@@ -204,8 +206,8 @@ class MemberCommandsTest {
         }
     }
 
-    /// A directory that cannot be entered, and a port on which nobody answers.
-    private HostSpec withDeadDisk(HostSpec host) throws IOException {
+    /// Returns the host with an unreadable data directory and a closed client port.
+    private HostSpec withFailedDisk(HostSpec host) throws IOException {
         DurableFiles.deleteTree(host.dataDir());
         Files.writeString(host.dataDir(), "");
         var closed =
@@ -223,23 +225,23 @@ class MemberCommandsTest {
     }
 
     @Test
-    void whoeverIsOnADeadDiskIsReplacedElsewhere() throws IOException {
+    void replacesMemberOnFailedDiskOnAnotherHost() throws IOException {
         try (var _ = serve(3)) {
             forgetIndexes();
             var hosts = new ArrayList<>(spec().hosts());
-            hosts.set(2, withDeadDisk(hosts.get(2)));
+            hosts.set(2, withFailedDisk(hosts.get(2)));
             write(spec().withHosts(hosts));
 
             var plan = shell.type("member", "replace", "local-3", "-c", NAME, "--dry-run");
 
             assertThat(plan.exit()).as(plan.err()).isZero();
             assertThat(plan.err())
-                    .containsSubsequence("remove local-3", "on local-4 as a learner", "to voter");
+                    .containsSubsequence("Remove local-3", "on local-4 as a learner", "Promote ");
         }
     }
 
     @Test
-    void aDeadDiskIsNoPlaceForTheNextMember() throws IOException {
+    void doesNotPlaceNewMemberOnFailedDisk() throws IOException {
         try (var _ = serve(3)) {
             var before = spec();
             var data = shell.home().resolve("data");
@@ -259,7 +261,7 @@ class MemberCommandsTest {
     }
 
     @Test
-    void aCommandIsKeptWithAllThatWasTyped() throws IOException {
+    void recordsTheCommandWithAllItsArguments() throws IOException {
         try (var _ = serve(3)) {
             for (var command :
                     List.of(
@@ -272,9 +274,10 @@ class MemberCommandsTest {
         }
     }
 
-    /// The daemon renews certificates by itself: after weeks of peace that is the last it did.
+    /// The daemon renews certificates automatically, so on a stable cluster a renewal is often the
+    /// latest operation.
     @Test
-    void aMemberIsReplacedAfterARenewalOfCertificates() throws IOException {
+    void plansReplacementWhenLatestOperationIsACertificateRenewal() throws IOException {
         try (var _ = serve(3)) {
             try (var cluster = shell.environment().app().clusters().open(NAME)) {
                 var now = Instant.now();
@@ -294,7 +297,7 @@ class MemberCommandsTest {
     }
 
     @Test
-    void aHostThatIsNamedIsNotSilentlyAnother() throws IOException {
+    void refusesOccupiedOrUnknownHostInsteadOfChoosingAnother() throws IOException {
         try (var _ = serve(3)) {
             for (var line :
                     new String[] {
@@ -305,18 +308,20 @@ class MemberCommandsTest {
 
                 assertThat(taken.exit()).as(taken.err()).isEqualTo(6);
                 assertThat(taken.err())
-                        .contains("host local-2 is not free: it holds member local-2 of cluster");
+                        .contains(
+                                "host local-2 is not free: it has the data of member local-2 of"
+                                        + " cluster");
             }
             var unknown =
                     shell.type("member", "replace", "local-1", "--with", "nowhere", "-c", NAME);
 
             assertThat(unknown.exit()).isEqualTo(2);
-            assertThat(unknown.err()).contains("--with: no host 'nowhere'");
+            assertThat(unknown.err()).contains("host \"nowhere\" is not in the spec");
         }
     }
 
     @Test
-    void membersThatRunWithOtherFlagsThanTheSpecificationSaysAreNamed() throws IOException {
+    void planWarnsAboutMembersWhoseFlagsDifferFromTheSpec() throws IOException {
         try (var _ = serve(1)) {
             var plan = shell.type("cluster", "plan", "-c", NAME);
 
@@ -324,14 +329,14 @@ class MemberCommandsTest {
             assertThat(plan.out()).contains("Nothing to do: 1/1 members healthy");
             assertThat(plan.err())
                     .contains(
-                            "warning: local-1 runs with its old flags: ",
+                            "warning: local-1 needs a restart to apply changed flags: ",
                             "--quota-backend-bytes=",
                             "next:  quorate member restart -c " + NAME);
         }
     }
 
     @Test
-    void whatWasChangedWhileAPersonWasAskedIsNotUndone() throws IOException {
+    void doesNotOverwriteSpecChangedDuringConfirmation() throws IOException {
         try (var _ = serve(3)) {
             var changed = spec().withMembers(2);
             var answers =
@@ -353,7 +358,7 @@ class MemberCommandsTest {
                             .execute(line);
 
             assertThat(exit).as(err.toString()).isEqualTo(9);
-            assertThat(err.toString()).contains("was changed since this plan was made");
+            assertThat(err.toString()).contains("changed after this plan was made");
             assertThat(spec()).isEqualTo(changed);
         }
     }
