@@ -67,6 +67,7 @@
 
         <!-- Test settings, which modules may override or extend. -->
         <tests.forks>1</tests.forks>
+        <tests.integration.forks>1</tests.integration.forks>
         <!-- A fixed order keeps the slowest class from running last and alone. Modules whose slow classes come late
              in the alphabet use reversealphabetical. -->
         <tests.order>alphabetical</tests.order>
@@ -313,7 +314,7 @@
                     <configuration>
                         <!-- These tests mostly wait, so several forks finish sooner. With more than one fork, Maven
                              itself must run on the JDK that the tests are compiled for. -->
-                        <forkCount>${tests.forks}</forkCount>
+                        <forkCount>${tests.integration.forks}</forkCount>
                         <argLine>${test.jvm.arguments}</argLine>
                         <trimStackTrace>false</trimStackTrace>
                         <runOrder>${tests.order}</runOrder>

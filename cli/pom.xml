@@ -48,8 +48,6 @@
         <maven.build.timestamp.format>yyyy-MM-dd'T'HH:mm:ssZ</maven.build.timestamp.format>
         <!-- Contains everything that bin/quorate needs at run time. -->
         <lib.directory>${project.build.directory}/lib</lib.directory>
-        <!-- Set to true in a second pass over the same sources: a new jar would invalidate the startup cache. -->
-        <skipLib>false</skipLib>
     </properties>
 
     <build>
@@ -82,7 +80,6 @@
                             <goal>shade</goal>
                         </goals>
                         <configuration>
-                            <skip>${skipLib}</skip>
                             <outputFile>${lib.directory}/quorate.jar</outputFile>
                             <createDependencyReducedPom>false</createDependencyReducedPom>
                             <filters>
@@ -130,7 +127,6 @@
                             <goal>run</goal>
                         </goals>
                         <configuration>
-                            <skip>${skipLib}</skip>
                             <target>
                                 <touch file="${lib.directory}/.stamp" datetime="${maven.build.timestamp}" pattern="${maven.build.timestamp.format}"/>
                             </target>

@@ -215,7 +215,7 @@ class GapIT {
     @Test
     @Tag("full")
     void aServerOfObjectsThatIsAwayForMinutesGetsAllOfItLater() throws Exception {
-        try (var server = S3Server.start(Files.createDirectory(root.resolve("s3")));
+        try (var server = S3Server.shared();
                 var relay = Relay.to(new Endpoint("127.0.0.1", server.endpoint().getPort()))) {
             server.createBucket("archive");
             var address =

@@ -89,6 +89,7 @@ class LauncherIT {
     }
 
     @Test
+    @Tag("full")
     void runsFromAPackageAndThroughALink() throws Exception {
         Path link =
                 Files.createSymbolicLink(directory.resolve("q"), packaged.resolve("bin/quorate"));
@@ -100,6 +101,7 @@ class LauncherIT {
     }
 
     @Test
+    @Tag("full")
     void preparesItsStartUpCacheOnceAndThenKeepsSilent() throws Exception {
         var first = run(packaged.resolve("bin/quorate"), Map.of(), "--version");
         var second = run(packaged.resolve("bin/quorate"), Map.of(), "--version");
@@ -110,6 +112,7 @@ class LauncherIT {
     }
 
     @Test
+    @Tag("full")
     void aDamagedStartUpCacheCostsNothingButTime() throws Exception {
         run(packaged.resolve("bin/quorate"), Map.of(), "--version");
         Files.writeString(caches().getFirst(), "not a cache");
@@ -125,6 +128,7 @@ class LauncherIT {
     /// makes the cache out of it.
     @ParameterizedTest
     @ValueSource(strings = {"TERM", "INT"})
+    @Tag("full")
     void whoDoesNotWaitForTheStartUpCacheLeavesNothingRunning(String signal) throws Exception {
         var err = directory.resolve("err");
         var launcher = packaged.resolve("bin/quorate").toString();
@@ -161,6 +165,7 @@ class LauncherIT {
     }
 
     @Test
+    @Tag("full")
     void aCollectorOfOnesOwnReplacesTheUsualOne() throws Exception {
         var environment = Map.of("QUORATE_JAVA_OPTS", "-Xmx300m -XX:+UseParallelGC");
 

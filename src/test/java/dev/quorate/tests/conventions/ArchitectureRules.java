@@ -1,18 +1,16 @@
 package dev.quorate.tests.conventions;
 
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleNameEndingWith;
-import static com.tngtech.archunit.lang.conditions.ArchPredicates.are;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import static java.util.Map.entry;
+
 import com.tngtech.archunit.base.DescribedPredicate;
-import com.tngtech.archunit.core.domain.AccessTarget;
-import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.domain.properties.HasName;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
@@ -23,107 +21,122 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 
-/// The house plan as rules over class files. Each has a name, so that a test can plant a violation
-/// and see that this very rule finds it.
+/// The architecture as rules over class files. Each rule has a name, so that
+/// [ArchitectureRulesTest] can plant a violation and check that this rule reports it.
 final class ArchitectureRules {
     private static final String PLAN = "dev.quorate.manager.plan";
     private static final String OBSERVE = "dev.quorate.manager.observe";
     private static final String SPEC = "dev.quorate.manager.spec";
+    private static final String SNAPSHOT = "dev.quorate.backup.snapshot";
+    private static final Pattern LAYER = Pattern.compile("dev\\.quorate\\.(\\w+)(\\..*)?");
     private static final Pattern MANAGER_PACKAGE =
             Pattern.compile("dev\\.quorate\\.manager\\.(\\w+)(\\..*)?");
-    private static final String GENERATED = "dev.quorate.manager.etcd.proto..";
-    private static final String SNAPSHOT = "dev.quorate.backup.snapshot";
 
-    /// Which product packages each module may use, besides `dev.quorate` itself and its own.
-    private static final Map<String, Set<String>> MODULE_USES =
-            Map.of(
-                    "dev.quorate.certs", Set.of(),
-                    "dev.quorate.manager", Set.of("dev.quorate.certs"),
-                    "dev.quorate.backup", Set.of("dev.quorate.manager", "dev.quorate.certs"),
-                    "dev.quorate.restore",
-                            Set.of(
-                                    "dev.quorate.backup",
-                                    "dev.quorate.manager",
-                                    "dev.quorate.certs"),
-                    "dev.quorate.cli",
-                            Set.of(
-                                    "dev.quorate.restore",
-                                    "dev.quorate.backup",
-                                    "dev.quorate.manager",
-                                    "dev.quorate.certs"));
+    /// The top-level packages, lowest first. Each may use those before it, and `dev.quorate`
+    /// itself.
+    private static final List<String> LAYERS =
+            List.of("io", "certs", "manager", "backup", "restore", "app", "daemon", "cli");
 
-    /// control → apply → plan → observe → (etcd, host) → spec. `state` keeps what `plan` and
-    /// `apply` have to remember, and knows by `host` which process holds it; `release` says what a
-    /// host runs.
+    /// The packages that each package of the manager may use.
     private static final Map<String, Set<String>> MANAGER_USES =
             Map.of(
                     "spec", Set.of(),
+                    "json", Set.of("spec"),
                     "etcd", Set.of("spec"),
-                    "release", Set.of("spec"),
+                    "release", Set.of("spec", "json"),
                     "host", Set.of("spec", "release"),
                     "observe", Set.of("spec", "etcd", "host", "release"),
                     "plan", Set.of("spec", "observe"),
-                    "state", Set.of("spec", "host", "observe", "plan"),
+                    "state", Set.of("spec", "json", "host", "observe", "plan"),
                     "apply", Set.of("spec", "etcd", "host", "release", "observe", "plan", "state"),
                     "control",
                             Set.of(
-                                    "spec", "etcd", "host", "release", "observe", "plan", "state",
-                                    "apply"));
+                                    "spec", "json", "etcd", "host", "release", "observe", "plan",
+                                    "state", "apply"));
 
-    /// Each foreign library and the one place that may know it.
-    private static final Map<String, List<String>> LIBRARY_HOMES =
-            Map.of(
-                    "dev.quorate.manager.etcd",
-                    List.of("io.grpc..", "io.netty..", "com.google.protobuf..", "io.etcd.."),
-                    "dev.quorate.backup.store",
-                    List.of("software.amazon.awssdk.."),
-                    "dev.quorate.certs",
-                    List.of("org.bouncycastle.."),
-                    "dev.quorate.backup",
-                    List.of("com.github.luben.zstd.."),
-                    "dev.quorate.backup.seal",
-                    List.of("com.exceptionfactory.jagged.."),
-                    "dev.quorate.cli.daemon",
-                    List.of("org.quartz..", "ch.qos.logback.."),
-                    "dev.quorate.cli",
-                    List.of("picocli.."),
-                    "dev.quorate.cli.numbers",
-                    List.of("io.prometheus..", "com.sun.net.httpserver.."));
+    /// Each library, and the packages below `dev.quorate` that may use it.
+    static final Map<String, List<String>> LIBRARIES =
+            Map.ofEntries(
+                    entry("io.grpc", List.of("manager.etcd.grpc", "manager.etcd.proto")),
+                    entry("io.netty", List.of("manager.etcd.grpc")),
+                    entry("io.etcd", List.of("manager.etcd.grpc")),
+                    entry(
+                            "com.google.protobuf",
+                            List.of("manager.etcd.grpc", "manager.etcd.proto")),
+                    entry(
+                            "com.google.common",
+                            List.of("manager.etcd.proto", "manager.release.install", "backup")),
+                    entry(
+                            "org.apache.commons.compress",
+                            List.of("manager.release.install", "backup.repository")),
+                    entry("software.amazon.awssdk", List.of("backup.store.s3")),
+                    entry("org.bouncycastle", List.of("certs")),
+                    entry("com.github.luben.zstd", List.of("backup")),
+                    entry(
+                            "com.exceptionfactory.jagged",
+                            List.of("backup.encryption", "manager.spec.value")),
+                    entry("org.quartz", List.of("daemon", "manager.spec.cron")),
+                    entry("ch.qos.logback", List.of("daemon")),
+                    entry("io.prometheus", List.of("daemon.metrics")),
+                    entry("com.sun.net.httpserver", List.of("daemon.metrics")),
+                    entry("picocli", List.of("cli")));
 
     private ArchitectureRules() {}
 
-    /// Rules for the product's classes, by name.
+    /// Returns the rules for the product's classes, by name.
     static Map<String, ArchRule> forProduct() {
         var rules = new LinkedHashMap<String, ArchRule>();
-        rules.put("modules use only modules below them", classes().should(useOnlyModulesBelow()));
-        rules.put("the manager's packages use only packages below them", managerLayers());
+        rules.put(
+                "layers use only lower layers",
+                layered(LAYER, layer -> LAYERS.subList(0, Math.max(0, LAYERS.indexOf(layer)))));
+        rules.put(
+                "manager packages use only lower packages",
+                layered(
+                        MANAGER_PACKAGE,
+                        name -> List.copyOf(MANAGER_USES.getOrDefault(name, Set.of()))));
+        rules.put("app does not use the terminal", appUsesNoTerminal());
+        // The demo and the start-up training set up scratch clusters of their own.
+        rules.put(
+                "front ends make changes only through app",
+                classes()
+                        .that()
+                        .resideInAnyPackage("dev.quorate.cli..", "dev.quorate.daemon..")
+                        .and()
+                        .resideOutsideOfPackages("dev.quorate.cli.demo", "dev.quorate.cli.startup")
+                        .should(new ChangeAnalysis()));
         rules.put("plan uses only spec and values of observe", planUsesOnlyValues());
-        rules.put("pure code has no input, output, threads or libraries", pureUsesNothing());
-        rules.put("pure code has no clock and no chance", pureCallsNoClock());
-        LIBRARY_HOMES.forEach((home, libraries) ->
-                rules.put("only " + home + " uses " + libraries, confined(home, libraries)));
-        rules.put("the snapshot engine stands alone", snapshotStandsAlone());
+        rules.put("pure code uses no I/O, threads or libraries", pureUsesNoIo());
+        rules.put("pure code uses no clock or random numbers", pureIsDeterministic());
+        LIBRARIES.forEach(
+                (library, users) -> rules.put(library + " is confined", confined(library, users)));
+        rules.put(
+                "the snapshot engine stands alone",
+                classes()
+                        .that()
+                        .resideInAPackage(SNAPSHOT + "..")
+                        .should(
+                                use(
+                                        "no other package of the product but io",
+                                        (_, target) ->
+                                                isIn(target, SNAPSHOT)
+                                                        || isIn(target, "dev.quorate.io")
+                                                        || isShared(target)
+                                                        || !isIn(target, "dev.quorate"))));
         rules.put(
                 "packages form no cycles",
                 slices().matching("dev.quorate.(**)").should().beFreeOfCycles());
-        rules.put(
-                "nothing leans on a library's own libraries",
-                noClasses()
-                        .that()
-                        .resideOutsideOfPackage(GENERATED)
-                        .should()
-                        .dependOnClassesThat()
-                        .resideInAnyPackage("com.google.common..", "com.google.gson.."));
         return rules;
     }
 
-    /// Rules for all classes, tests too, by name.
+    /// Returns the rules for all classes, including tests, by name.
     static Map<String, ArchRule> forEverything() {
         var rules = new LinkedHashMap<String, ArchRule>();
         rules.put(
-                "packages are named after what they are about",
+                "packages are named for their subject",
                 noClasses()
                         .should()
                         .resideInAnyPackage(
@@ -134,20 +147,22 @@ final class ArchitectureRules {
                                 "..helpers..",
                                 "..impl.."));
         rules.put(
-                "classes are named after what they are about",
-                noClasses()
-                        .should(
-                                ArchCondition.from(
-                                        simpleNameEndingWith("Impl")
-                                                .or(simpleNameEndingWith("Util"))
-                                                .or(simpleNameEndingWith("Utils"))
-                                                .or(simpleNameEndingWith("Helper"))
-                                                .or(simpleNameEndingWith("Helpers")))));
+                "classes are named for their role",
+                noClasses().should().haveNameMatching(".*(Impl|Utils?|Helpers?)"));
         rules.put(
                 "nothing sleeps",
-                noClasses().should().callMethodWhere(targetIs("java.lang.Thread", "sleep")));
+                noClasses()
+                        .should()
+                        .callMethodWhere(
+                                DescribedPredicate.describe(
+                                        "Thread.sleep",
+                                        call ->
+                                                call.getTargetOwner()
+                                                                .getName()
+                                                                .equals("java.lang.Thread")
+                                                        && call.getName().equals("sleep"))));
         rules.put(
-                "nothing logs by java.util.logging",
+                "nothing uses java.util.logging",
                 noClasses().should().dependOnClassesThat().resideInAPackage("java.util.logging.."));
         rules.put(
                 "nothing is mocked",
@@ -158,40 +173,47 @@ final class ArchitectureRules {
         return rules;
     }
 
-    /// The rule of that name, of either kind.
     static ArchRule named(String name) {
         ArchRule rule = forProduct().get(name);
         return rule != null ? rule : Objects.requireNonNull(forEverything().get(name), name);
     }
 
-    private static ArchCondition<JavaClass> useOnlyModulesBelow() {
-        return dependencies(
-                "use only modules below their own",
-                (origin, target) -> {
-                    String from = moduleOf(origin.getPackageName());
-                    String to = moduleOf(target.getPackageName());
-                    return to.isEmpty()
-                            || to.equals(from)
-                            || MODULE_USES.getOrDefault(from, Set.of()).contains(to);
-                });
-    }
-
-    private static ArchRule managerLayers() {
+    /// @param group a pattern whose first group names the layer of a package
+    private static ArchRule layered(Pattern group, Function<String, List<String>> allowed) {
+        Function<JavaClass, String> layerOf =
+                type -> {
+                    var matcher = group.matcher(type.getPackageName());
+                    return matcher.matches() ? matcher.group(1) : "";
+                };
         return classes()
-                .that()
-                .resideInAPackage("dev.quorate.manager..")
+                .that(
+                        DescribedPredicate.describe(
+                                "are in a layer", type -> !layerOf.apply(type).isEmpty()))
                 .should(
-                        dependencies(
-                                "use only packages below their own",
+                        use(
+                                "only lower layers",
                                 (origin, target) -> {
-                                    String from = managerPackage(origin.getPackageName());
-                                    String to = managerPackage(target.getPackageName());
+                                    var from = layerOf.apply(origin);
+                                    var to = layerOf.apply(target);
                                     return to.isEmpty()
                                             || to.equals(from)
-                                            || MANAGER_USES
-                                                    .getOrDefault(from, Set.of())
-                                                    .contains(to);
+                                            || allowed.apply(from).contains(to);
                                 }));
+    }
+
+    /// The layer and library rules already keep picocli and `cli.command.Terminal` out of `app`.
+    private static ArchRule appUsesNoTerminal() {
+        return noClasses()
+                .that()
+                .resideInAPackage("dev.quorate.app..")
+                .should()
+                .accessTargetWhere(
+                        DescribedPredicate.describe(
+                                "is the console or a standard stream",
+                                access ->
+                                        (access.getTargetOwner().getName() + "." + access.getName())
+                                                .matches(
+                                                        "java\\.lang\\.System\\.(in|out|err|console|exit)|java\\.io\\.Console\\..*")));
     }
 
     private static ArchRule planUsesOnlyValues() {
@@ -199,18 +221,24 @@ final class ArchitectureRules {
                 .that()
                 .resideInAPackage(PLAN + "..")
                 .should(
-                        dependencies(
-                                "use only spec, records and enums of observe, and the JDK",
+                        use(
+                                "only spec, records and enums of observe, and the JDK",
                                 (_, target) ->
                                         isIn(target, PLAN)
                                                 || isIn(target, SPEC)
-                                                || (isIn(target, OBSERVE) && isValue(target))
-                                                || target.getPackageName().startsWith("java.")
+                                                || isShared(target)
+                                                || (isIn(target, OBSERVE)
+                                                        && (target.isRecord()
+                                                                || target.isEnum()
+                                                                || target.isInterface()))
+                                                || isIn(target, "java")
                                                 || isIn(target, "org.jspecify.annotations")
+                                                || isIn(target, "com.fasterxml.jackson.annotation")
                                                 || target.getPackageName().isEmpty()));
     }
 
-    private static ArchRule pureUsesNothing() {
+    private static ArchRule pureUsesNoIo() {
+        // Path and TimeUnit are plain values. Opening a path is covered by the next rule.
         DescribedPredicate<JavaClass> forbidden =
                 resideInAnyPackage(
                                 "java.io..",
@@ -220,26 +248,25 @@ final class ArchitectureRules {
                                 "java.util.concurrent..",
                                 "org.slf4j..",
                                 "io.grpc..",
-                                "tools.jackson..")
+                                "tools.jackson..",
+                                "dev.quorate.io..")
                         .or(
-                                HasName.Predicates.nameMatching(
-                                        "java\\.lang\\.(Thread|Process|Runtime).*"))
-                        // A path is a value as long as nobody opens it; a unit of time is one
-                        // anyway.
+                                nameMatching(
+                                        "java\\.lang\\.(Thread|Process|Runtime).*|dev\\.quorate\\.Await"))
                         .and(
                                 DescribedPredicate.not(
-                                        HasName.Predicates.nameMatching(
+                                        nameMatching(
                                                 "java\\.nio\\.file\\.(Invalid)?Path(Exception)?|java\\.util\\.concurrent\\.TimeUnit")));
-        return noClasses().that(are(pure())).should().dependOnClassesThat(are(forbidden));
+        return noClasses().that(arePure()).should().dependOnClassesThat(forbidden);
     }
 
-    private static ArchRule pureCallsNoClock() {
-        DescribedPredicate<JavaAccess<?>> clockOrChance =
+    private static ArchRule pureIsDeterministic() {
+        DescribedPredicate<JavaAccess<?>> nondeterministic =
                 DescribedPredicate.describe(
-                        "reads a clock, draws a number or opens a path",
+                        "reads a clock, draws a random number or opens a path",
                         access -> {
                             String owner = access.getTargetOwner().getName();
-                            String name = access.getTarget().getName();
+                            String name = access.getName();
                             return switch (owner) {
                                 case "java.lang.System" ->
                                         Set.of(
@@ -261,79 +288,49 @@ final class ArchitectureRules {
                                 default -> owner.startsWith("java.time.") && name.equals("now");
                             };
                         });
-        return noClasses().that(are(pure())).should().accessTargetWhere(clockOrChance);
+        return noClasses().that(arePure()).should().accessTargetWhere(nondeterministic);
     }
 
-    private static ArchRule confined(String home, List<String> libraries) {
+    /// Selects the planner, the retention policy and the records of a spec. `Pruner` applies a
+    /// retention plan, so it is not pure.
+    private static DescribedPredicate<JavaClass> arePure() {
+        return DescribedPredicate.describe(
+                "are pure",
+                type ->
+                        isIn(type, PLAN)
+                                || (isIn(type, "dev.quorate.backup.retention")
+                                        && !type.getName().contains(".Pruner"))
+                                || (isIn(type, SPEC) && type.isRecord()));
+    }
+
+    private static ArchRule confined(String library, List<String> users) {
         return noClasses()
                 .that()
-                .resideOutsideOfPackage(home + "..")
+                .resideOutsideOfPackages(
+                        users.stream()
+                                .map(name -> "dev.quorate." + name + "..")
+                                .toArray(String[]::new))
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage(libraries.toArray(String[]::new));
+                .resideInAPackage(library + "..");
     }
 
-    private static ArchRule snapshotStandsAlone() {
-        return classes()
-                .that()
-                .resideInAPackage(SNAPSHOT + "..")
-                .should(
-                        dependencies(
-                                "use no other package of the product",
-                                (_, target) ->
-                                        isIn(target, SNAPSHOT) || !isIn(target, "dev.quorate")));
+    /// Returns whether a class is one of the error and formatting types that all modules share.
+    private static boolean isShared(JavaClass type) {
+        return type.getPackageName().equals("dev.quorate");
     }
 
-    /// Where everything comes in as a value and goes out as one: the planner, retention, and what a
-    /// specification says (its parser reads files and is not a record).
-    private static DescribedPredicate<JavaClass> pure() {
-        return DescribedPredicate.describe(
-                "pure",
-                candidate ->
-                        isIn(candidate, PLAN)
-                                || isIn(candidate, "dev.quorate.backup.retain")
-                                || (isIn(candidate, SPEC) && candidate.isRecord()));
+    private static boolean isIn(JavaClass type, String packageName) {
+        return (type.getPackageName() + ".").startsWith(packageName + ".");
     }
 
-    private static DescribedPredicate<JavaAccess<?>> targetIs(String owner, String method) {
-        return DescribedPredicate.describe(
-                "it is %s.%s".formatted(owner, method),
-                access -> {
-                    AccessTarget target = access.getTarget();
-                    return target.getOwner().getName().equals(owner)
-                            && target.getName().equals(method);
-                });
-    }
-
-    private static boolean isIn(JavaClass candidate, String packageName) {
-        String actual = candidate.getPackageName();
-        return actual.equals(packageName) || actual.startsWith(packageName + ".");
-    }
-
-    private static boolean isValue(JavaClass candidate) {
-        return candidate.isRecord() || candidate.isEnum() || candidate.isInterface();
-    }
-
-    /// `dev.quorate.backup` for a class of `dev.quorate.backup.store`; empty outside of the
-    /// modules.
-    private static String moduleOf(String packageName) {
-        return MODULE_USES.keySet().stream()
-                .filter(module -> (packageName + ".").startsWith(module + "."))
-                .findFirst()
-                .orElse("");
-    }
-
-    private static String managerPackage(String packageName) {
-        var matcher = MANAGER_PACKAGE.matcher(packageName);
-        return matcher.matches() ? matcher.group(1) : "";
-    }
-
-    private static ArchCondition<JavaClass> dependencies(String description, Allowed allowed) {
-        return new ArchCondition<>(description) {
+    private static ArchCondition<JavaClass> use(
+            String description, BiPredicate<JavaClass, JavaClass> allowed) {
+        return new ArchCondition<>("use " + description) {
             @Override
             public void check(JavaClass origin, ConditionEvents events) {
-                for (Dependency dependency : origin.getDirectDependenciesFromSelf()) {
-                    JavaClass target = dependency.getTargetClass().getBaseComponentType();
+                for (var dependency : origin.getDirectDependenciesFromSelf()) {
+                    var target = dependency.getTargetClass().getBaseComponentType();
                     events.add(
                             new SimpleConditionEvent(
                                     origin,
@@ -342,9 +339,5 @@ final class ArchitectureRules {
                 }
             }
         };
-    }
-
-    private interface Allowed {
-        boolean test(JavaClass origin, JavaClass target);
     }
 }

@@ -1,7 +1,9 @@
 package dev.quorate.tests.conventions;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchRule;
@@ -25,21 +27,21 @@ import javax.tools.JavaFileObject;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
 
-/// Rules that find nothing are worth nothing: here every rule meets a class that breaks it, and
-/// classes that come close without breaking any.
+/// Tests the rules themselves: each must report a planted violation, and none may report the
+/// planted classes that are allowed.
 class ArchitectureRulesTest {
     private static final List<Planted> VIOLATIONS =
             List.of(
                     planted(
-                            "modules use only modules below them",
+                            "layers use only lower layers",
                             "dev.quorate.backup.Upward",
                             "public class Upward { dev.quorate.restore.Target up; }"),
                     planted(
-                            "the manager's packages use only packages below them",
+                            "manager packages use only lower packages",
                             "dev.quorate.manager.observe.Upward",
                             "class Upward { dev.quorate.manager.apply.Step up; }"),
                     planted(
-                            "the manager's packages use only packages below them",
+                            "manager packages use only lower packages",
                             "dev.quorate.manager.novelty.Unplanned",
                             "class Unplanned { dev.quorate.manager.spec.Wish used; }"),
                     planted(
@@ -52,62 +54,69 @@ class ArchitectureRulesTest {
                             "dev.quorate.manager.plan.Caller",
                             "class Caller { dev.quorate.manager.etcd.Line line; }"),
                     planted(
-                            "pure code has no input, output, threads or libraries",
+                            "pure code uses no I/O, threads or libraries",
                             "dev.quorate.manager.plan.Reader",
                             "class Reader { byte[] r(java.nio.file.Path p) throws Exception {"
                                     + " return java.nio.file.Files.readAllBytes(p); } }"),
                     planted(
-                            "pure code has no input, output, threads or libraries",
+                            "pure code uses no I/O, threads or libraries",
                             "dev.quorate.manager.plan.Logger",
                             "class Logger { org.slf4j.Some log; }"),
                     planted(
-                            "pure code has no input, output, threads or libraries",
+                            "pure code uses no I/O, threads or libraries",
                             "dev.quorate.manager.plan.Forker",
                             "class Forker { void go(Runnable r) { Thread.startVirtualThread(r); }"
                                     + " }"),
                     planted(
-                            "pure code has no input, output, threads or libraries",
-                            "dev.quorate.backup.retain.Writer",
+                            "pure code uses no I/O, threads or libraries",
+                            "dev.quorate.backup.retention.Writer",
                             "class Writer { java.io.OutputStream out; }"),
                     planted(
-                            "pure code has no input, output, threads or libraries",
+                            "pure code uses no I/O, threads or libraries",
                             "dev.quorate.manager.spec.Opener",
                             "record Opener(java.io.File file) {}"),
                     planted(
-                            "pure code has no clock and no chance",
+                            "pure code uses no clock or random numbers",
                             "dev.quorate.manager.plan.Impatient",
                             "class Impatient { java.time.Instant now() { return"
                                     + " java.time.Instant.now(); } }"),
                     planted(
-                            "pure code has no clock and no chance",
+                            "pure code uses no clock or random numbers",
                             "dev.quorate.manager.plan.Stopwatch",
                             "class Stopwatch { long now() { return System.nanoTime(); } }"),
                     planted(
-                            "pure code has no clock and no chance",
-                            "dev.quorate.backup.retain.Gambler",
+                            "pure code uses no clock or random numbers",
+                            "dev.quorate.backup.retention.Gambler",
                             "class Gambler { int roll() { return new java.util.Random().nextInt();"
                                     + " } }"),
                     planted(
-                            "pure code has no clock and no chance",
+                            "pure code uses no clock or random numbers",
                             "dev.quorate.manager.plan.Namer",
                             "class Namer { Object name() { return java.util.UUID.randomUUID(); }"
                                     + " }"),
                     planted(
-                            "pure code has no clock and no chance",
+                            "pure code uses no clock or random numbers",
                             "dev.quorate.manager.spec.Resolver",
                             "record Resolver(java.nio.file.Path p) { Object real() throws Exception"
                                     + " { return p.toRealPath(); } }"),
-                    library("dev.quorate.manager.etcd", "io.grpc"),
-                    library("dev.quorate.manager.etcd", "io.netty"),
-                    library("dev.quorate.manager.etcd", "io.etcd"),
-                    library("dev.quorate.manager.etcd", "com.google.protobuf"),
-                    library("dev.quorate.backup.store", "software.amazon.awssdk"),
-                    library("dev.quorate.certs", "org.bouncycastle"),
-                    library("dev.quorate.backup.seal", "com.exceptionfactory.jagged"),
-                    library("dev.quorate.backup", "com.github.luben.zstd"),
-                    library("dev.quorate.cli", "picocli"),
-                    library("dev.quorate.cli.daemon", "ch.qos.logback"),
-                    library("dev.quorate.cli.numbers", "io.prometheus"),
+                    planted(
+                            "layers use only lower layers",
+                            "dev.quorate.app.Printer",
+                            "class Printer { dev.quorate.cli.Screen screen; }"),
+                    planted(
+                            "app does not use the terminal",
+                            "dev.quorate.app.Talker",
+                            "class Talker { void say() { System.out.println(); } }"),
+                    planted(
+                            "front ends make changes only through app",
+                            "dev.quorate.cli.Shortcut",
+                            "class Shortcut { void run(dev.quorate.backup.Cleaner c) { c.clean(); }"
+                                    + " }"),
+                    planted(
+                            "front ends make changes only through app",
+                            "dev.quorate.daemon.Shortcut",
+                            "class Shortcut { Runnable task(dev.quorate.backup.Cleaner c) { return"
+                                    + " c::clean; } }"),
                     planted(
                             "the snapshot engine stands alone",
                             "dev.quorate.backup.snapshot.Dependent",
@@ -117,27 +126,23 @@ class ArchitectureRulesTest {
                             "dev.quorate.certs.left.There",
                             "public class There { dev.quorate.certs.right.Back back; }"),
                     planted(
-                            "nothing leans on a library's own libraries",
-                            "dev.quorate.certs.Borrower",
-                            "class Borrower { com.google.common.Some list; }"),
-                    planted(
-                            "packages are named after what they are about",
+                            "packages are named for their subject",
                             "dev.quorate.backup.util.Odds",
                             "class Odds {}"),
                     planted(
-                            "packages are named after what they are about",
+                            "packages are named for their subject",
                             "dev.quorate.restore.common.Ends",
                             "class Ends {}"),
                     planted(
-                            "classes are named after what they are about",
+                            "classes are named for their role",
                             "dev.quorate.restore.StoreImpl",
                             "class StoreImpl {}"),
                     planted(
-                            "classes are named after what they are about",
+                            "classes are named for their role",
                             "dev.quorate.restore.PathUtil",
                             "class PathUtil {}"),
                     planted(
-                            "classes are named after what they are about",
+                            "classes are named for their role",
                             "dev.quorate.restore.RestoreHelper",
                             "class RestoreHelper {}"),
                     planted(
@@ -145,7 +150,7 @@ class ArchitectureRulesTest {
                             "dev.quorate.restore.Sleeper",
                             "class Sleeper { void nap() throws Exception { Thread.sleep(1); } }"),
                     planted(
-                            "nothing logs by java.util.logging",
+                            "nothing uses java.util.logging",
                             "dev.quorate.restore.OldLogger",
                             "class OldLogger { java.util.logging.Logger log; }"),
                     planted(
@@ -156,6 +161,27 @@ class ArchitectureRulesTest {
     private static final List<Planted> INNOCENT =
             List.of(
                     planted("", "dev.quorate.restore.Target", "public class Target {}"),
+                    planted(
+                            "",
+                            "dev.quorate.backup.store.BackupStore",
+                            "public interface BackupStore { void delete(); int size(); }"),
+                    planted(
+                            "",
+                            "dev.quorate.backup.Cleaner",
+                            "public record Cleaner(dev.quorate.backup.store.BackupStore store) {"
+                                    + " public void clean() { store.delete(); } public int size() {"
+                                    + " return store.size(); } }"),
+                    planted(
+                            "",
+                            "dev.quorate.app.Service",
+                            "public class Service { public void clean(dev.quorate.backup.Cleaner c)"
+                                    + " { c.clean(); } }"),
+                    planted(
+                            "",
+                            "dev.quorate.cli.Screen",
+                            "public class Screen { int run(dev.quorate.app.Service s,"
+                                + " dev.quorate.backup.Cleaner c) { s.clean(c); return c.size(); }"
+                                + " }"),
                     planted("", "dev.quorate.manager.apply.Step", "public class Step {}"),
                     planted(
                             "",
@@ -184,23 +210,12 @@ class ArchitectureRulesTest {
                             "dev.quorate.certs.right.Back",
                             "public class Back { dev.quorate.certs.left.There there; }"));
 
-    /// What planted code uses of others, so that it compiles without them.
+    /// Stubs of the libraries that planted classes use.
     private static final List<Planted> LIBRARIES =
-            Stream.of(
-                            "io.grpc",
-                            "io.netty",
-                            "io.etcd",
-                            "com.google.protobuf",
-                            "software.amazon.awssdk",
-                            "org.bouncycastle",
-                            "com.github.luben.zstd",
-                            "com.exceptionfactory.jagged",
-                            "picocli",
-                            "ch.qos.logback",
-                            "io.prometheus",
-                            "com.google.common",
-                            "org.slf4j",
-                            "org.mockito")
+            Stream.concat(
+                            ArchitectureRules.LIBRARIES.keySet().stream()
+                                    .filter(library -> !library.startsWith("com.sun.")),
+                            Stream.of("org.slf4j", "org.mockito"))
                     .map(library -> planted("", library + ".Some", "public class Some {}"))
                     .toList();
 
@@ -224,7 +239,7 @@ class ArchitectureRulesTest {
                                         "-cp",
                                         classes.toString()),
                                 null,
-                                Stream.of(VIOLATIONS, INNOCENT, LIBRARIES)
+                                Stream.of(violations(), INNOCENT, LIBRARIES)
                                         .flatMap(List::stream)
                                         .map(Planted::source)
                                         .toList())
@@ -234,12 +249,16 @@ class ArchitectureRulesTest {
     }
 
     static List<Planted> violations() {
-        return VIOLATIONS;
+        return Stream.concat(
+                        VIOLATIONS.stream(),
+                        ArchitectureRules.LIBRARIES.keySet().stream()
+                                .map(ArchitectureRulesTest::library))
+                .toList();
     }
 
     @ParameterizedTest
     @MethodSource("violations")
-    void findsWhatWasPlanted(Planted planted) {
+    void reportsPlantedViolation(Planted planted) {
         ArchRule rule = ArchitectureRules.named(planted.rule());
 
         var found = rule.evaluate(compiled).getFailureReport().getDetails();
@@ -248,7 +267,7 @@ class ArchitectureRulesTest {
     }
 
     @Test
-    void acceptsWhatIsAllowed() {
+    void acceptsAllowedClasses() {
         var accused =
                 allRules().values().stream()
                         .flatMap(rule ->
@@ -259,14 +278,26 @@ class ArchitectureRulesTest {
     }
 
     @Test
-    void everyRuleHasItsViolation() {
-        var proven = VIOLATIONS.stream().map(Planted::rule).collect(Collectors.toSet());
+    void failsWhenARuleMatchesNoClass() {
+        var withoutPlanner =
+                compiled.that(
+                        DescribedPredicate.describe(
+                                "are not in plan", type -> !type.getName().contains(".plan.")));
+        var rule = ArchitectureRules.named("plan uses only spec and values of observe");
 
-        assertThat(proven).containsAll(allRules().keySet());
+        assertThatThrownBy(() -> rule.check(withoutPlanner))
+                .hasMessageContaining("failed to check any classes");
     }
 
-    /// Whether the line says that this class is the one at fault; it may also be the one used. The
-    /// half of the planted cycle that closes it is at fault by design.
+    @Test
+    void everyRuleHasAPlantedViolation() {
+        var covered = violations().stream().map(Planted::rule).collect(Collectors.toSet());
+
+        assertThat(covered).containsAll(allRules().keySet());
+    }
+
+    /// Returns whether the line names this class as the origin of a violation, not as its target.
+    /// Both halves of the planted cycle are violations by design.
     private static boolean accuses(String line, Planted innocent) {
         return !line.startsWith("Cycle")
                 && line.contains("<" + innocent.className())
@@ -283,18 +314,14 @@ class ArchitectureRulesTest {
         return new Planted(rule, className, body);
     }
 
-    /// A class that uses the library outside of its home.
-    private static Planted library(String home, String library) {
-        String rule =
-                ArchitectureRules.forProduct().keySet().stream()
-                        .filter(name -> name.startsWith("only " + home + " uses"))
-                        .findFirst()
-                        .orElseThrow();
+    /// Returns a class that uses a library outside the packages that may.
+    private static Planted library(String library) {
         String name = "Uses_" + library.replace('.', '_');
+        String type = library + (library.startsWith("com.sun.") ? ".HttpServer" : ".Some");
         return planted(
-                rule,
-                "dev.quorate.restore.place." + name,
-                "class " + name + " { " + library + ".Some some; }");
+                library + " is confined",
+                "dev.quorate.restore.install." + name,
+                "class %s { %s used; }".formatted(name, type));
     }
 
     record Planted(String rule, String className, String body) {

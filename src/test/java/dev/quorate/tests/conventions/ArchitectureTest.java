@@ -13,9 +13,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The product keeps to the house plan: see [ArchitectureRules].
+/// Checks the code against [ArchitectureRules].
 class ArchitectureTest {
     private static JavaClasses product;
     private static JavaClasses everything;
@@ -52,32 +53,59 @@ class ArchitectureTest {
 
     @ParameterizedTest
     @MethodSource("productRules")
-    void productKeepsTo(String rule) {
-        ArchitectureRules.named(rule).allowEmptyShould(true).check(product);
+    void productFollows(String rule) {
+        ArchitectureRules.named(rule).check(product);
     }
 
     @ParameterizedTest
     @MethodSource("rulesForEverything")
-    void everythingKeepsTo(String rule) {
+    void allCodeFollows(String rule) {
         ArchitectureRules.named(rule).check(everything);
     }
 
     @Test
-    void eachModuleKeepsToItsPackages() {
+    void eachModuleContainsOnlyItsOwnPackages() {
         var repository = Repository.current();
-        Repository.MODULES.forEach((module, packageName) ->
+        Repository.MODULES.forEach((module, packages) ->
                 assertThat(repository.files(module + "/src/main/java", ".java"))
                         .as("sources of " + module)
+                        .isNotEmpty()
                         .allSatisfy(source ->
                                 assertThat(Repository.read(source))
-                                        .containsPattern(allowedPackage(module, packageName))));
+                                        .containsPattern(
+                                                "(?m)^package dev\\.quorate"
+                                                        + packages
+                                                        + "(\\.\\w+)*;")));
     }
 
-    /// `certs` also carries `dev.quorate` itself, what all modules share.
-    private static String allowedPackage(String module, String packageName) {
-        String own = packageName.replace(".", "\\.") + "(\\.\\w+)*";
-        return "(?m)^package "
-                + (module.equals("certs") ? "(dev\\.quorate|" + own + ")" : own)
-                + ";";
+    @Test
+    void noPackageHasMoreThan25Files() {
+        var sizes =
+                Repository.current().sources().stream()
+                        .filter(source ->
+                                source.toString().contains("/src/main/")
+                                        && !source.endsWith("package-info.java"))
+                        .collect(
+                                Collectors.groupingBy(
+                                        source -> source.resolveSibling(""),
+                                        Collectors.counting()));
+
+        assertThat(sizes)
+                .isNotEmpty()
+                .allSatisfy((directory, files) ->
+                        assertThat(files).as("%s", directory).isLessThanOrEqualTo(25));
+    }
+
+    /// A renamed method would otherwise drop out of the analysis unnoticed.
+    @Test
+    void everyListedChangeMethodExists() {
+        var methods =
+                product.stream()
+                        .flatMap(type -> type.getMethods().stream())
+                        .map(method -> method.getOwner().getName() + "." + method.getName())
+                        .toList();
+
+        assertThat(ChangeAnalysis.CHANGES)
+                .allSatisfy(change -> assertThat(methods).anyMatch(change.asMatchPredicate()));
     }
 }

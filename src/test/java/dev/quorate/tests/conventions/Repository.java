@@ -11,15 +11,20 @@ import java.util.stream.Stream;
 
 /// The checkout that is being tested: its modules, their sources and their class files.
 final class Repository {
-    /// Directory of each product module and the package that all its classes live under, in the
-    /// order of dependencies. The shared words of failure (`dev.quorate` itself) come with `certs`.
+    /// The directory of each product module, and a pattern for what follows `dev.quorate` in its
+    /// packages.
     static final Map<String, String> MODULES =
             Map.of(
-                    "certs", "dev.quorate.certs",
-                    "etcd-manager", "dev.quorate.manager",
-                    "backup", "dev.quorate.backup",
-                    "restore", "dev.quorate.restore",
-                    "cli", "dev.quorate.cli");
+                    "certs",
+                    "(\\.certs|\\.io|(?=;))",
+                    "etcd-manager",
+                    "\\.manager",
+                    "backup",
+                    "\\.backup",
+                    "restore",
+                    "\\.restore",
+                    "cli",
+                    "\\.(app|daemon|cli)");
 
     private static final String TESTS = "src/test";
 

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.FieldSource;
 
 import java.nio.file.Path;
 
@@ -34,7 +34,7 @@ class AuthenticationIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.4.23", "3.6.16"})
+    @FieldSource("dev.quorate.tests.fixture.EtcdPrograms#VERSIONS")
     void membersStayHealthyAndWhatIsDeniedIsSaidWithTheWayOut(String version) {
         quorate.done("cluster", "create", "dev", "--local", "1", "--etcd-version", version);
         etcdctl("put", "k", "v");

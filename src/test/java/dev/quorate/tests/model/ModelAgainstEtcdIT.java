@@ -63,7 +63,7 @@ class ModelAgainstEtcdIT {
     @EnabledIfSystemProperty(named = "model.record", matches = "true")
     void recordsWhatEtcdAnswers() throws Exception {
         try (var playing = new Playing(directory)) {
-            for (var version : EtcdPrograms.VERSIONS) {
+            for (var version : EtcdPrograms.SUPPORTED) {
                 var drawn = new ArrayList<Recording>();
                 var count = Integer.getInteger("model.sequences", SEQUENCES);
                 for (var seed = firstSeed(version); drawn.size() < count; seed++) {
@@ -85,7 +85,7 @@ class ModelAgainstEtcdIT {
 
     /// Each version has sequences of its own.
     private static long firstSeed(String version) {
-        return 1 + 1_000L * EtcdPrograms.VERSIONS.indexOf(version);
+        return 1 + 1_000L * EtcdPrograms.SUPPORTED.indexOf(version);
     }
 
     private static void keep(String version, List<Recording> answered) throws IOException {

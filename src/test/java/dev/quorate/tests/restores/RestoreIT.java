@@ -360,7 +360,7 @@ class RestoreIT {
     void tellsTheWholeStoryWithAnS3Server() throws Exception {
         System.setProperty("aws.accessKeyId", S3Server.ACCESS_KEY_ID);
         System.setProperty("aws.secretAccessKey", S3Server.SECRET_ACCESS_KEY);
-        try (var server = S3Server.start(Files.createDirectory(root.resolve("s3")))) {
+        try (var server = S3Server.shared()) {
             server.createBucket("story");
 
             var told =

@@ -70,8 +70,8 @@ class BackupIT {
         cluster = Cluster.open(home, home.cluster("dev").orElseThrow(), InstantSource.system());
         var host = cluster.spec().hosts().getFirst();
         endpoint = new Endpoint(host.address(), host.clientPort());
-        server = S3Server.start(Files.createDirectory(root.resolve("s3")));
-        server.createBucket("backups");
+        server = S3Server.shared();
+        server.createBucket("snapshots");
         System.setProperty("aws.accessKeyId", S3Server.ACCESS_KEY_ID);
         System.setProperty("aws.secretAccessKey", S3Server.SECRET_ACCESS_KEY);
     }
@@ -80,7 +80,6 @@ class BackupIT {
     static void destroy() {
         quorate("cluster", "destroy", "dev", "--confirm", "dev").expect(0);
         cluster.close();
-        server.close();
     }
 
     private static Ended quorate(String... arguments) {
@@ -125,7 +124,7 @@ class BackupIT {
     private static List<String> s3Store(URI endpoint, String prefix) {
         return List.of(
                 "--store",
-                "s3://backups/" + prefix,
+                "s3://snapshots/" + prefix,
                 "--s3-endpoint",
                 endpoint.toString(),
                 "--s3-region",
@@ -148,7 +147,7 @@ class BackupIT {
         var directory = Files.createDirectory(root.resolve("ignorant"));
         try (var ignorant = S3Server.startWithoutSignatures(directory);
                 var proxy = FaultyProxy.before(ignorant.endpoint())) {
-            ignorant.createBucket("backups");
+            ignorant.createBucket("snapshots");
             proxy.behave(request -> new Action.Forward(request.without("If-None-Match")));
 
             var store = s3Store(proxy.endpoint(), "dev");

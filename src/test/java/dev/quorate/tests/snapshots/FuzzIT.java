@@ -24,6 +24,7 @@ import java.util.Objects;
 
 /// Bytes that nobody thought of, for as long as `-Dfuzz.seconds` says, for the two readers side by
 /// side. Readers with a bug in them show that bugs are found.
+@Tag("full")
 final class FuzzIT {
     private static final Duration TIME = Duration.ofSeconds(Long.getLong("fuzz.seconds", 60));
     private static final Duration PLANTED_TIME = Duration.ofMinutes(2);
@@ -73,13 +74,11 @@ final class FuzzIT {
     }
 
     @Test
-    @Tag("full")
     void aReaderOfSnapshotsThatTrustsACountIsFound() throws Exception {
         expectFound(TrustingReader.class, ReaderFuzz::writeSeeds, "IndexOutOfBoundsException");
     }
 
     @Test
-    @Tag("full")
     void aReaderOfSegmentsThatTrustsALengthIsFound() throws Exception {
         expectFound(
                 TrustingSegmentReader.class, SegmentFuzz::writeSeeds, "BufferUnderflowException");

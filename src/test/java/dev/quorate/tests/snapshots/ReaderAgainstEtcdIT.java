@@ -20,7 +20,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -48,7 +47,7 @@ class ReaderAgainstEtcdIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.4.23", "3.6.16"})
+    @MethodSource("versions")
     void saysWhatTheMemberSays(String version) throws Exception {
         compare(version, CHANGES, SNAPSHOTS);
     }

@@ -21,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.FieldSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,6 +38,9 @@ import java.util.Random;
 class RebuildIT {
     static final List<String> VERSIONS = EtcdPrograms.VERSIONS;
 
+    static final List<String> VERSIONS_THAT_BUMP =
+            VERSIONS.stream().filter(version -> !version.startsWith("3.4.")).toList();
+
     private static final int CHANGES = 200;
     private static final int CYCLES = 10;
     private static final long BUMP = 1_000_000_000;
@@ -47,7 +49,7 @@ class RebuildIT {
     @ParameterizedTest
     @FieldSource("VERSIONS")
     void servesEveryKeyValueAsItWas(String version, @TempDir Path root) throws Exception {
-        restoreAndCompare(version, 1 + VERSIONS.indexOf(version), root);
+        restoreAndCompare(version, 1 + EtcdPrograms.SUPPORTED.indexOf(version), root);
     }
 
     @Tag("full")
@@ -65,7 +67,7 @@ class RebuildIT {
 
     /// The official tool leaves the compaction to the member's first start; ours is done before.
     @ParameterizedTest
-    @ValueSource(strings = {"3.5.35", "3.6.16", "3.7.3"})
+    @FieldSource("VERSIONS_THAT_BUMP")
     void bumpsAsTheOfficialToolDoes(String version, @TempDir Path root) throws Exception {
         var programs = EtcdPrograms.of(version);
         LiveHistory history;

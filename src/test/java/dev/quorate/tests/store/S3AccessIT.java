@@ -49,7 +49,7 @@ class S3AccessIT {
 
     S3AccessIT(@TempDir Path directory) throws Exception {
         this.directory = directory;
-        server = S3Server.start(directory);
+        server = S3Server.shared();
         server.createBucket("backups");
         certificate = ServerCertificate.selfSigned(directory, "ip:127.0.0.1");
         tls = FaultyProxy.before(server.endpoint(), certificate.context());
@@ -58,7 +58,6 @@ class S3AccessIT {
     @AfterAll
     void stop() throws IOException {
         tls.close();
-        server.close();
     }
 
     private static BackupStore open(
@@ -75,7 +74,7 @@ class S3AccessIT {
         return open(endpoint, "backups", RIGHT, caFile, true);
     }
 
-    private static void assertFails(ThrowingCallable call, String code, String... words) {
+    private static void assertFails(ThrowingCallable call, ErrorCode code, String... words) {
         assertThatThrownBy(call)
                 .isInstanceOfSatisfying(
                         OperatorException.class,
@@ -95,7 +94,9 @@ class S3AccessIT {
 
         try (var store = open(server.endpoint(), "backups", unknown, Optional.empty(), true)) {
             assertFails(
-                    () -> store.find(new ObjectKey("a")), "STORE_KEY_UNKNOWN", "AWS_ACCESS_KEY_ID");
+                    () -> store.find(new ObjectKey("a")),
+                    ErrorCode.STORE_KEY_UNKNOWN,
+                    "AWS_ACCESS_KEY_ID");
         }
         try (var store = open(server.endpoint(), "backups", wrong, Optional.empty(), true)) {
             assertFails(
@@ -104,7 +105,7 @@ class S3AccessIT {
                                     new ObjectKey("a"),
                                     ObjectSource.of(new byte[] {1}),
                                     PutCondition.IF_ABSENT),
-                    "STORE_SECRET_WRONG",
+                    ErrorCode.STORE_SECRET_WRONG,
                     "AWS_SECRET_ACCESS_KEY");
         }
     }
@@ -112,9 +113,13 @@ class S3AccessIT {
     @Test
     void namesABucketThatIsNotThere() throws Exception {
         try (var store = open(server.endpoint(), "absent", RIGHT, Optional.empty(), true)) {
-            assertFails(() -> store.list(""), "STORE_BUCKET_MISSING", "no bucket absent");
-            assertFails(() -> store.find(new ObjectKey("a")), "STORE_BUCKET_MISSING", "absent");
-            assertFails(() -> store.delete(new ObjectKey("a")), "STORE_BUCKET_MISSING", "absent");
+            assertFails(() -> store.list(""), ErrorCode.STORE_BUCKET_MISSING, "no bucket absent");
+            assertFails(
+                    () -> store.find(new ObjectKey("a")), ErrorCode.STORE_BUCKET_MISSING, "absent");
+            assertFails(
+                    () -> store.delete(new ObjectKey("a")),
+                    ErrorCode.STORE_BUCKET_MISSING,
+                    "absent");
         }
     }
 
@@ -145,14 +150,15 @@ class S3AccessIT {
     void tellsARefusedConnectionFromAnUnknownHost() throws Exception {
         var nobody = URI.create("http://127.0.0.1:" + unusedPort());
         try (var store = open(nobody, Optional.empty())) {
-            assertFails(() -> store.list(""), "STORE_CONNECTION_REFUSED", nobody.toString());
+            assertFails(
+                    () -> store.list(""), ErrorCode.STORE_CONNECTION_REFUSED, nobody.toString());
         }
         var unknown = URI.create("http://store.invalid:9000");
         try (var store = open(unknown, Optional.empty())) {
-            assertFails(() -> store.list(""), "STORE_HOST_UNKNOWN", "store.invalid");
+            assertFails(() -> store.list(""), ErrorCode.STORE_HOST_UNKNOWN, "store.invalid");
         }
         try (var store = open(unknown, "backups", RIGHT, Optional.empty(), false)) {
-            assertFails(() -> store.list(""), "STORE_HOST_UNKNOWN", "--s3-path-style");
+            assertFails(() -> store.list(""), ErrorCode.STORE_HOST_UNKNOWN, "--s3-path-style");
         }
     }
 
@@ -177,10 +183,10 @@ class S3AccessIT {
     @Test
     void refusesACertificateOfAnUnknownAuthorityOrAnotherName() throws Exception {
         try (var store = open(tls.endpoint(), Optional.empty())) {
-            assertFails(() -> store.list(""), "STORE_TLS_UNTRUSTED", "--s3-ca");
+            assertFails(() -> store.list(""), ErrorCode.STORE_TLS_UNTRUSTED, "--s3-ca");
         }
         try (var store = open(tls.endpoint("localhost"), Optional.of(certificate.pemFile()))) {
-            assertFails(() -> store.list(""), "STORE_TLS_NAME", "localhost");
+            assertFails(() -> store.list(""), ErrorCode.STORE_TLS_NAME, "localhost");
         }
     }
 
@@ -188,7 +194,7 @@ class S3AccessIT {
     void tellsPlainAndTlsPortsApart() throws Exception {
         var plainPort = URI.create("https://127.0.0.1:" + server.endpoint().getPort());
         try (var store = open(plainPort, Optional.empty())) {
-            assertFails(() -> store.list(""), "STORE_TLS_MISSING", "does not speak TLS");
+            assertFails(() -> store.list(""), ErrorCode.STORE_TLS_MISSING, "does not speak TLS");
         }
         var tlsPort = URI.create("http://127.0.0.1:" + tls.endpoint().getPort());
         try (var store = open(tlsPort, Optional.empty())) {

@@ -3,6 +3,7 @@ package dev.quorate.tests.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.repository.Stores;
@@ -127,7 +128,7 @@ class S3FaultsIT {
                         : new Action.Forward(request));
     }
 
-    private static void assertFails(ThrowingCallable call, String code, String... words) {
+    private static void assertFails(ThrowingCallable call, ErrorCode code, String... words) {
         assertThatThrownBy(call)
                 .isInstanceOfSatisfying(
                         OperatorException.class,
@@ -213,7 +214,7 @@ class S3FaultsIT {
         try (var store = open()) {
             proxy.behave(_ -> new Action.Answer(503, "SlowDown"));
 
-            assertFails(() -> store.list(""), "STORE_BUSY", "503 SlowDown", "3 attempts");
+            assertFails(() -> store.list(""), ErrorCode.STORE_BUSY, "503 SlowDown", "3 attempts");
         }
     }
 
@@ -224,7 +225,7 @@ class S3FaultsIT {
         try (var store = open(2, forever, Duration.ofMillis(500), forever)) {
             proxy.behave(_ -> new Action.Hang());
 
-            assertFails(() -> store.find(KEY), "STORE_TIMEOUT", "did not answer in time");
+            assertFails(() -> store.find(KEY), ErrorCode.STORE_TIMEOUT, "did not answer in time");
         }
     }
 
@@ -314,7 +315,7 @@ class S3FaultsIT {
                                     KEY,
                                     ObjectSource.of(Sample.bytes(1, SEVERAL_PARTS)),
                                     PutCondition.IF_ABSENT),
-                    "STORE_DENIED",
+                    ErrorCode.STORE_DENIED,
                     "grant s3:PutObject on arn:aws:s3:::backups/place-%d/prod/data"
                             .formatted(places));
 
@@ -383,7 +384,7 @@ class S3FaultsIT {
 
             assertFails(
                     () -> store.find(KEY),
-                    "STORE_DENIED",
+                    ErrorCode.STORE_DENIED,
                     "s3:GetObject",
                     "s3:ListBucket on arn:aws:s3:::backups");
         }
@@ -397,7 +398,7 @@ class S3FaultsIT {
         "GET, prod, AccessDenied, STORE_DENIED, grant s3:GetObject on arn:aws:s3:::backups/",
     })
     void namesTheRightThatIsMissing(
-            String method, String target, String code, String expected, String words) {
+            String method, String target, String code, ErrorCode expected, String words) {
         misbehave(
                 Integer.MAX_VALUE,
                 request -> request.method().equals(method) && request.target().contains(target),
@@ -424,7 +425,10 @@ class S3FaultsIT {
                 _ -> new Action.Answer(403, "RequestTimeTooSkewed", List.of("Date: " + theirs)));
 
         assertFails(
-                () -> open().list(""), "STORE_CLOCK_SKEW", "s behind that of", "set this machine");
+                () -> open().list(""),
+                ErrorCode.STORE_CLOCK_SKEW,
+                "s behind that of",
+                "set this machine");
     }
 
     @Test
@@ -433,7 +437,7 @@ class S3FaultsIT {
                 new Action.Answer(
                         301, "PermanentRedirect", List.of("x-amz-bucket-region: eu-west-3")));
 
-        assertFails(() -> open().list(""), "STORE_REGION_WRONG", "--s3-region eu-west-3");
+        assertFails(() -> open().list(""), ErrorCode.STORE_REGION_WRONG, "--s3-region eu-west-3");
     }
 
     @Test
@@ -444,6 +448,6 @@ class S3FaultsIT {
                         "TemporaryRedirect",
                         List.of("Location: " + server.endpoint() + "/backups")));
 
-        assertFails(() -> open().list(""), "STORE_REGION_WRONG", "307");
+        assertFails(() -> open().list(""), ErrorCode.STORE_REGION_WRONG, "307");
     }
 }

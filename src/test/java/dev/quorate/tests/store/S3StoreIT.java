@@ -6,14 +6,11 @@ import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.fixture.S3Server;
 
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -22,18 +19,13 @@ class S3StoreIT implements StoreContract {
     private final S3Server server;
     private int places;
 
-    S3StoreIT(@TempDir Path directory) throws IOException {
-        server = S3Server.start(directory);
+    S3StoreIT() throws IOException {
+        server = S3Server.shared();
     }
 
     @BeforeAll
     void makeBucket() throws IOException {
-        server.createBucket("backups");
-    }
-
-    @AfterAll
-    void stop() {
-        server.close();
+        server.createBucket("contract");
     }
 
     @BeforeEach
@@ -46,7 +38,7 @@ class S3StoreIT implements StoreContract {
         var options =
                 new StoreAddress.Options(
                         Optional.of(server.endpoint()), Optional.empty(), true, Optional.empty());
-        return new StoreAddress.S3("backups", "team/place-" + places, options);
+        return new StoreAddress.S3("contract", "team/place-" + places, options);
     }
 
     @Override

@@ -15,7 +15,9 @@ import java.util.function.LongFunction;
 /// The manager in a world where everything goes wrong: many times, none of them with harm.
 @Tag("alone")
 class SimulationTest {
-    private static final int SEEDS = Integer.getInteger("simulation.seeds", 10_000);
+    private static final int SEEDS =
+            Integer.getInteger(
+                    "simulation.seeds", Boolean.getBoolean("tests.full") ? 10_000 : 1_000);
     private static final int BENIGN_RUNS = 220;
 
     /// So often at least in a hundred seeds, or the simulation is blind to it.

@@ -1,0 +1,29 @@
+package dev.quorate.tests.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.tests.fixture.Quorate;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// A smoke test of etcd 3.4. The other tests of the default tier use 3.6.
+class OldestEtcdIT {
+    @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
+
+    @Test
+    void createsBacksUpAndRestoresACluster() throws Exception {
+        var old = quorate.create("old", 3, "3.4.23");
+        quorate.done("cluster", "status", "old");
+        old.etcdctl(old.endpoints().getFirst(), "put", "greeting", "hello");
+        quorate.done("backup", "now", "-c", "old");
+        quorate.done("cluster", "destroy", "old", "--confirm", "old");
+
+        quorate.done(
+                "restore", "run", "-c", "old", "--latest", "--as", "new", "--local", "1", "--yes");
+
+        var restored = quorate.cluster("new", "3.4.23");
+        assertThat(restored.etcdctl(restored.endpoints().getFirst(), "get", "greeting"))
+                .contains("hello");
+    }
+}
