@@ -366,7 +366,7 @@ class ContinuityIT {
             await("its end")
                     .atMost(ArchiveBench.DEADLINE)
                     .until(() -> archiver.status().state() == State.ENDED);
-            assertThat(archiver.failure()).hasMessageContaining("the members are of cluster");
+            assertThat(archiver.failure()).hasMessageContaining("the members report cluster ID");
         }
     }
 }

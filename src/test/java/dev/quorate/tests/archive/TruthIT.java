@@ -137,7 +137,7 @@ class TruthIT {
         assertThat(verdict.level()).isEqualTo(VerificationLevel.DAMAGED);
         assertThat(verdict.problem()).get().asString().contains("HashKV");
         assertThat(alone.level()).isEqualTo(VerificationLevel.STRUCTURE);
-        assertThat(alone.problem()).get().asString().contains("the only member that was asked");
+        assertThat(alone.problem()).get().asString().contains("the only sampled member");
     }
 
     /// Of two members at one revision; empty where no two were asked.

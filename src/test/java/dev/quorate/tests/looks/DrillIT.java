@@ -154,9 +154,9 @@ class DrillIT {
         expectNothingLeft();
         assertThat(last().path("passed").asBoolean()).isFalse();
         assertThat(QUORATE.run("dr", "status", "-c", Watched.NAME).exitCode()).isEqualTo(3);
-        assertThat(level(other)).isNotEqualTo("drilled");
+        assertThat(level(other)).isNotEqualTo("restored");
         QUORATE.done("dr", "drill", "-c", Watched.NAME, "--to-snapshot", other);
-        assertThat(level(other)).isEqualTo("drilled");
+        assertThat(level(other)).isEqualTo("restored");
     }
 
     private static String level(String id) throws Exception {

@@ -29,9 +29,9 @@ final class FormatsPage {
                     Pattern.compile("cluster\\.json"), "cluster.json",
                     Pattern.compile("lineages/.*"), "lineages/LINEAGE.json",
                     Pattern.compile("snapshots/.*/manifest\\.json"), "manifest.json",
-                    Pattern.compile("proofs/[^/]+/drills/.*"), "drills",
-                    Pattern.compile("proofs/[^/]+/\\d.*"), "proofs",
-                    Pattern.compile("gaps/.*"), "gaps");
+                    Pattern.compile("verifications/[^/]+/drills/.*"), "Drill records",
+                    Pattern.compile("verifications/[^/]+/\\d.*"), "Verification records",
+                    Pattern.compile("gaps/.*"), "Gap records");
 
     private final String page;
 

@@ -292,7 +292,7 @@ class AttackIT {
                 Files.readAllBytes(snapshot(older).resolve("data.zst")));
 
         restore(bench.manager, "--to-snapshot", newer)
-                .expectRefusal(13, newer, "nothing is known against backup " + older);
+                .expectRefusal(13, newer, "use backup " + older);
         var found = expectNamed(newer, "data.zst");
         assertThat(found.path("good").asString()).isEqualTo(older);
         // From now on another way is taken.
@@ -305,7 +305,7 @@ class AttackIT {
         copy(snapshot(older), snapshot(older).resolveSibling(later));
 
         assertThat(expectTruth("--latest")).isEqualTo(last);
-        expectNamed(later, "another's place");
+        expectNamed(later, "stored under the wrong name");
     }
 
     @Test
@@ -365,7 +365,7 @@ class AttackIT {
                                 "last",
                                 last - 1,
                                 "reason",
-                                "removed by the rules of retention",
+                                "removed by the retention policy",
                                 "recordedAt",
                                 "2026-01-02T03:04:05Z")));
 
@@ -383,13 +383,13 @@ class AttackIT {
         expectOfferedInsteadOfTheLatest(last - 2);
         assertThat(restore(bench.manager, "--to-revision", "" + (last - 2)).err())
                 .contains("the store was rolled back");
-        expectNamed(newer, "set back");
-        expectNamed("log/", "set back");
+        expectNamed(newer, "rolled back");
+        expectNamed("log/", "rolled back");
     }
 
     @Test
     void whatAStrangerSaysOfABackupNeitherDamnsNorProvesIt() throws Exception {
-        for (var level : List.of("damaged", "drilled")) {
+        for (var level : List.of("corrupt", "restored")) {
             var manifest = read(snapshot(newer).resolve("manifest.json"));
             var proof =
                     new TreeMap<String, Object>(
@@ -412,7 +412,7 @@ class AttackIT {
                                     "2099-01-02T03:04:05.678Z"));
             var folder = snapshot(newer);
             replace(
-                    store.resolve("proofs")
+                    store.resolve("verifications")
                             .resolve(store.resolve("snapshots").relativize(folder))
                             .resolve(level + "-20990102T030405.678Z.json"),
                     signed(proof));
@@ -425,8 +425,8 @@ class AttackIT {
                 .singleElement()
                 .satisfies(item ->
                         assertThat(item.path("verification").path("level").asString())
-                                .isNotIn("damaged", "drilled"));
-        expectNamed("drilled-20990102T030405.678Z.json", "signed by another key");
+                                .isNotIn("corrupt", "restored"));
+        expectNamed("restored-20990102T030405.678Z.json", "signed by another key");
     }
 
     @Test

@@ -53,7 +53,7 @@ class AuthenticatedIT {
             }
             await("a sample in the archive that proves the snapshot")
                     .atMost(PointBench.DEADLINE)
-                    .until(() -> provenAfterAChange(bench), "true"::equals);
+                    .until(() -> provenAfterAChange(bench), "hashkv"::equals);
         }
     }
 
@@ -62,7 +62,7 @@ class AuthenticatedIT {
         bench.awaitArchived(bench.change("put", "any", "1"));
         var verified =
                 bench.manager.done(
-                        "backup", "verify", "--level", "true", "-c", "dev", "-o", "json");
+                        "backup", "verify", "--level", "hashkv", "-c", "dev", "-o", "json");
         return verified.json().path("items").path(0).path("level").asString();
     }
 }

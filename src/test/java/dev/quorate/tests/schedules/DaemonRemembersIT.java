@@ -46,7 +46,7 @@ class DaemonRemembersIT {
         assertThat(scheduled.slotsDone()).doesNotHaveDuplicates().isSorted();
         assertThat(Scheduled.items(scheduled.window())).hasSize(1);
         var protection = scheduled.awaitProtection();
-        assertThat(protection.path("level").asString()).isEqualTo("true");
+        assertThat(protection.path("level").asString()).isEqualTo("hashkv");
         assertThat(protection.path("gaps")).isEmpty();
         assertThat(protection.path("archiving").asBoolean()).isTrue();
         assertThat(protection.path("nextSnapshot").asString()).isNotEmpty();

@@ -278,9 +278,9 @@ class BackupIT {
         assertThat(item.path("ok").asBoolean()).isFalse();
         assertThat(item.path("problem").asString()).contains("data.zst").contains("sha256");
         assertThat(item.path("affects").get(0).asString()).isEqualTo(id);
-        assertThat(exported.err()).contains("is damaged").contains("Nothing was written");
+        assertThat(exported.err()).contains("is corrupt").contains("Nothing was written");
         assertThat(file).doesNotExist();
-        assertThat(listed.out()).contains("damaged");
+        assertThat(listed.out()).contains("corrupt");
     }
 
     @Test
@@ -333,7 +333,7 @@ class BackupIT {
 
         var last = good.path("items").get(1).path("id").asString();
         assertThat(taken.err())
-                .contains("suspect: more than half of the keys are gone: ")
+                .contains("suspect: the key count dropped by more than half: ")
                 .contains("next:  quorate restore plan -c dev ", " --to-snapshot " + last);
         assertThat(kept.path("items")).hasSize(4).containsAll(good.path("items"));
         var plan =
@@ -407,7 +407,7 @@ class BackupIT {
 
         // Whoever may write there can say so of a folder that is ours.
         var warned = quorate(with(store, "backup", "now", "-c", "dev")).expect(3);
-        assertThat(warned.err()).contains("dev/cluster.json").contains("written anew");
+        assertThat(warned.err()).contains("dev/cluster.json").contains("has been replaced");
 
         DurableFiles.deleteTree(root.resolve("foreign/dev/snapshots"));
         Files.delete(card);

@@ -82,7 +82,7 @@ class EncryptedBackupIT {
         var client = "http://127.0.0.1:" + Ports.free();
         var data = directory.resolve("by-hand");
         var page = Files.readString(repository().resolve("docs/formats.md"));
-        var from = page.indexOf("```\n", page.indexOf("## A restore by hand")) + 4;
+        var from = page.indexOf("```\n", page.indexOf("## Manual restore")) + 4;
         var commands =
                 page.substring(from, page.indexOf("```", from))
                         .replace("https://10.0.0.1:2380", peer)

@@ -164,8 +164,8 @@ class KilledBackupIT {
             assertThat(ids(verified)).containsExactlyInAnyOrderElementsOf(whole);
             assertThat(verified.path("items"))
                     .allSatisfy(item -> assertThat(item.path("ok").asBoolean()).isTrue())
-                    .allSatisfy(
-                            item -> assertThat(item.path("level").asString()).isEqualTo("sound"));
+                    .allSatisfy(item ->
+                            assertThat(item.path("level").asString()).isEqualTo("structure"));
         }
 
         /// When what was left over is a day old, the next backup sweeps what never got a name, and

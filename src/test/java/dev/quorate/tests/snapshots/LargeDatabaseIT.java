@@ -179,7 +179,7 @@ class LargeDatabaseIT {
         var item = verified.json().path("items").path(0);
         assertThat(item.path("id")).isEqualTo(backup.path("id"));
         assertThat(item.path("ok").asBoolean()).isTrue();
-        assertThat(item.path("level").asString()).isEqualTo("sound");
+        assertThat(item.path("level").asString()).isEqualTo("structure");
     }
 
     private static String[] with(List<String> store, String... arguments) {

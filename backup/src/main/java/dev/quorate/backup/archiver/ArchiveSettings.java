@@ -2,22 +2,24 @@ package dev.quorate.backup.archiver;
 
 import java.time.Duration;
 
-/// How the archiver works.
+/// The tuning parameters of the archiver.
 ///
-/// @param flushEvery how long a change may wait before its segment is sealed
-/// @param flushBytes at which size, uncompressed, a segment is sealed before that
-/// @param mergeSegments so many short segments are put into the store once more as a single one,
-///   which takes their place: whoever reads the archive looks at every segment of it
-/// @param spoolBytesMax how much may wait on this machine for a store that is away; at that the
-///   archiver pauses, and goes on where it stopped when the store is back
-/// @param catchUpRevisionsMax farther behind, a new base is taken: etcd reads all its history from
-///   there on for each thousand revisions, and stalls writes meanwhile
-/// @param lookEvery how often the cluster's revision is asked for, which bounds what is uncertain
-///   of the time of a change
-/// @param sampleEvery how often HashKV is sampled; it stops writes on that member while it runs
-/// @param listEvery how often all leases are listed: no change names one that no key hangs on
-/// @param patience of one call to a member
-/// @param rest before the next attempt, when members or store gave trouble
+/// @param flushEvery the maximum time that a change waits before its segment is finalized
+/// @param flushBytes the uncompressed size at which a segment is finalized earlier
+/// @param mergeSegments the number of small segments that are merged into one, because readers must
+///   fetch the footer of every segment
+/// @param spoolBytesMax the spool size at which the archiver pauses until the store accepts uploads
+///   again
+/// @param catchUpRevisionsMax the lag beyond which a new base snapshot is taken; to catch up, etcd
+///   rereads its remaining history for every 1,000 revisions and stalls writes meanwhile
+/// @param lookEvery the interval for polling the cluster revision, which bounds the uncertainty of
+///   change timestamps
+/// @param sampleEvery the interval for sampling HashKV, which blocks writes on the member while it
+///   runs
+/// @param listEvery the interval for listing all leases, because leases without keys appear in no
+///   event
+/// @param patience the timeout of one request to a member
+/// @param rest the delay before a retry after a member or store error
 public record ArchiveSettings(
         Duration flushEvery,
         long flushBytes,

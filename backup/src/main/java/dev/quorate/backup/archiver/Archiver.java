@@ -33,29 +33,29 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
-/// Archives every change of a cluster, for as long as it runs: follows a watch of the whole key
-/// space, seals segments of whole revisions and brings them into the store.
+/// Continuously archives all changes of a cluster. It watches the whole key space, writes segments
+/// of complete revisions and uploads them.
 ///
-/// Nothing that it knows matters to the next one: killed anywhere, it goes on from what the store
-/// and its spool have. What it can no longer get becomes a gap with a name, and a new snapshot for
-/// the changes after it to start from; it never leaves anything out silently.
+/// It can be killed at any point and resumes from the store and the spool. Revisions that it can no
+/// longer fetch are never skipped silently: it records a gap and takes a new base snapshot.
 public final class Archiver {
     private static final Logger LOG = LoggerFactory.getLogger(Archiver.class);
     private static final Duration PAUSE_MAX = Duration.ofSeconds(30);
     private static final Set<ErrorCode> LASTING_REFUSALS =
             Set.of(ErrorCode.STORE_OF_ANOTHER_CLUSTER, ErrorCode.FOREIGN_CLUSTER);
 
-    /// While etcd reads the history for one watch, no other is opened
-    /// (`server/storage/mvcc/watchable_store.go`, syncWatchers), and giving up makes it worse.
+    /// etcd opens no other watch while it reads the history for one
+    /// (`server/storage/mvcc/watchable_store.go`, syncWatchers), so retrying early makes the delay
+    /// worse.
     private static final Duration WATCH_PATIENCE = Duration.ofSeconds(60);
 
     private static final Duration DRAIN_MAX = Duration.ofSeconds(20);
 
-    /// A member that leaves out a revision may have a reason that passes; all of them, again and
-    /// again, have not.
+    /// The number of times that watches may skip a revision before the loss is treated as
+    /// permanent.
     static final int HOLES_MAX = 6;
 
-    /// The data of one member may be damaged, so another has to tell the same of the cluster.
+    /// The number of members that must confirm a rollback, because a single member may be corrupt.
     static final int WITNESSES = 2;
 
     private final ArchiverSetup setup;
@@ -68,14 +68,14 @@ public final class Archiver {
     private final CountDownLatch stop = new CountDownLatch(1);
     private int holes;
 
-    /// Members that had another history than the archived one, since that last went on.
+    /// The members whose history has differed from the archive since it last advanced.
     private final Set<Endpoint> setBack = new HashSet<>();
 
-    /// Members that have other data than the snapshot that the chain starts from.
+    /// The members whose data differs from the chain's base snapshot.
     private Set<Endpoint> astray = Set.of();
 
-    /// How many revisions the archive may be behind; 0 while that is to be found out. A busy
-    /// cluster goes on while a snapshot is stored, and another would be as far behind.
+    /// The maximum lag in revisions, or 0 until it is determined. A busy cluster advances while a
+    /// snapshot is uploaded, so another snapshot would not reduce the initial lag.
     private long behindMax;
 
     public Archiver(ArchiverSetup setup) {
@@ -88,20 +88,20 @@ public final class Archiver {
         this.tidying = new MergedSegmentCleaner(setup.log(), setup.gate(), setup.spool());
     }
 
-    /// How far it is; from any thread, at any time.
+    /// Returns the current status. Thread-safe.
     public ArchiverStatus status() {
         return progress.status();
     }
 
-    /// Asks it to end: what it has received is sealed, and published if the store takes it soon.
+    /// Requests a stop. Received changes are finalized, and uploaded if the store accepts them in
+    /// time.
     public void stop() {
         stop.countDown();
     }
 
-    /// Works until it is stopped or interrupted. Trouble with members and store is waited for.
+    /// Runs until stopped or interrupted, retrying after member and store errors.
     ///
-    /// @throws OperatorException when the members turn out to be of another cluster, or the store's
-    ///   folder to be another's
+    /// @throws OperatorException if the members or the repository belong to another cluster
     public void run() throws IOException, InterruptedException {
         var inspection =
                 new ClusterSampler(
@@ -131,19 +131,19 @@ public final class Archiver {
         }
     }
 
-    /// Brings the next segment of the spool into the store.
+    /// Uploads the next spooled segment, if any.
     ///
-    /// @return whether there is nothing to be tried again
+    /// @return false if the upload must be retried
     boolean publish() throws InterruptedException {
         return publication.next(Duration.ZERO);
     }
 
-    /// Takes the snapshot that a chain lacks which has begun without one.
+    /// Takes the pending base snapshot, if a chain started without one.
     void takeLateBase() throws IOException, InterruptedException {
         positions.takeLateBase();
     }
 
-    /// Deletes from the store what merged segments have held since the last time.
+    /// Deletes the segments that were already redundant at the previous call.
     void tidy() throws IOException, InterruptedException {
         tidying.tidy();
     }
@@ -162,8 +162,8 @@ public final class Archiver {
             } catch (RuntimeException wrong) {
                 progress.fail(wrong);
             } catch (Error wrong) {
-                // As when memory outside the heap runs out: whoever waits for this thread must
-                // know.
+                // For example, direct memory is exhausted. The main loop must learn that this
+                // thread died.
                 progress.fail(new IllegalStateException(wrong));
                 throw wrong;
             }
@@ -184,7 +184,7 @@ public final class Archiver {
         return stop.getCount() == 0;
     }
 
-    /// Follows the cluster until it is stopped. What it seals is left in the spool.
+    /// Watches the cluster and writes segments to the spool until stopped.
     void archive() throws IOException, InterruptedException {
         var start = untilDone(positions::resume);
         while (start.isPresent()) {
@@ -197,13 +197,13 @@ public final class Archiver {
             LOG.atWarn()
                     .addKeyValue("cluster", setup.backups().cluster())
                     .addKeyValue("revision", progress.receivedRevision())
-                    .log("the archive cannot be continued: {}", ended);
+                    .log("cannot continue the archive, starting a new chain: {}", ended);
             progress.state(State.TAKING_BASE);
             start = untilDone(() -> positions.after(ended));
         }
     }
 
-    /// Follows one chain as far as it goes.
+    /// Archives one chain until it cannot be continued.
     private WatchOutcome archive(ChainStart start) throws IOException, InterruptedException {
         setBack.clear();
         astray = start.astray();
@@ -238,7 +238,7 @@ public final class Archiver {
         }
     }
 
-    /// Follows one member after another, until something else than a lost member ends it.
+    /// Watches one member after another, until the outcome is one that another member cannot fix.
     private WatchOutcome followAny(
             ActiveSegment tail,
             WatchConsumer follower,
@@ -255,9 +255,12 @@ public final class Archiver {
                 if (!passing(ended, endpoint, members.size())) {
                     return ended;
                 }
-                LOG.atDebug().addKeyValue("member", endpoint).log("not followed: {}", ended);
+                LOG.atDebug()
+                        .addKeyValue("member", endpoint)
+                        .log("watch ended, trying the next member: {}", ended);
                 follower.sealWhenOld();
-                // A cluster that was set back may soon be past what is archived.
+                // Check the next member immediately: a rolled-back cluster may soon pass the
+                // archived revision.
                 if (!(ended instanceof RolledBack)
                         && stop.await(setup.settings().rest().toMillis(), TimeUnit.MILLISECONDS)) {
                     break;
@@ -268,7 +271,9 @@ public final class Archiver {
         return new Stopped();
     }
 
-    /// @param members that serve
+    /// Records the problem and returns whether another member should be tried.
+    ///
+    /// @param members the number of healthy members
     private boolean passing(WatchOutcome ended, Endpoint endpoint, int members) {
         return switch (ended) {
             case Lost(var reason) -> {
@@ -277,7 +282,7 @@ public final class Archiver {
             }
             case Hole hole -> {
                 progress.problem(
-                        "revision %d came where %d was due"
+                        "the watch returned revision %d, expected %d"
                                 .formatted(hole.found(), hole.expected()));
                 holes++;
                 yield holes < HOLES_MAX;
@@ -297,7 +302,7 @@ public final class Archiver {
             if (!members.isEmpty()) {
                 return members;
             }
-            progress.problem("no member serves");
+            progress.problem("no member is healthy");
         } catch (OperatorException none) {
             progress.problem(String.valueOf(none.getMessage()));
         }
@@ -315,18 +320,18 @@ public final class Archiver {
         var changes = setup.changes();
         var patience = setup.settings().patience();
         try {
-            // It proves that the member has a leader, too.
+            // This linearizable read also confirms that the member has a leader.
             var now = changes.revision(endpoint, patience);
             setup.requireSameCluster(now.clusterId(), tail.position().lineage());
             long last = tail.revision();
             if (now.revision() < last) {
                 return new RolledBack(
-                        "the cluster is at revision %d, and %d is archived"
+                        "the cluster is at revision %d, but the archive is already at %d"
                                 .formatted(now.revision(), last));
             }
             long behind = now.revision() - last;
             if (behindMax == 0) {
-                // Twice as many: the first member that is followed may be lost at once.
+                // Allow twice the initial lag, because the first watch may fail immediately.
                 behindMax = Math.max(2 * behind, setup.settings().catchUpRevisionsMax());
             }
             if (behind > behindMax) {
@@ -336,9 +341,10 @@ public final class Archiver {
                 return new Compacted(last + 1);
             }
             if (astray.contains(endpoint)) {
-                return new RolledBack("it has other data than the newest snapshot");
+                return new RolledBack("its data differs from the newest snapshot");
             }
-            // A compaction at the last revision may have changed what there is of it.
+            // A compaction at the last revision may have removed some of its events, so it cannot
+            // be compared.
             var checks = beforeLast.isPresent() && changes.readable(endpoint, last - 1, patience);
             try (var stream = changes.watch(endpoint, checks ? last : last + 1, WATCH_PATIENCE)) {
                 progress.connected(endpoint);
@@ -361,8 +367,8 @@ public final class Archiver {
         }
     }
 
-    /// A watch that begins where history was compacted is taken, and etcd before 3.4.34 and 3.5.16
-    /// leaves the deletions of that revision out of it: nobody would notice.
+    /// Detects a compaction at exactly the next revision. etcd accepts a watch from that revision,
+    /// but before 3.4.34 and 3.5.16 it silently omits the revision's deletions.
     private boolean compactedAtNext(Endpoint endpoint, long last, long now)
             throws EtcdException, InterruptedException {
         var patience = setup.settings().patience();
@@ -376,9 +382,10 @@ public final class Archiver {
         T run() throws IOException, InterruptedException;
     }
 
-    /// Tries again until it succeeds, with pauses that grow: an attempt may read a whole snapshot.
+    /// Retries until the attempt succeeds. The backoff is exponential, because an attempt may
+    /// download a whole snapshot.
     ///
-    /// @return empty when it was stopped before
+    /// @return empty if the archiver was stopped first
     private <T> Optional<T> untilDone(Attempt<T> attempt) throws InterruptedException {
         var pause = setup.settings().rest();
         while (!stopping()) {

@@ -19,14 +19,15 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// What the archiver's threads tell each other, and others.
+/// Holds the state that the archiver's threads share, and derives the [ArchiverStatus] from it.
 final class ArchiverProgress {
     private static final int GAPS_MAX = 1000;
     private static final int MARKS_MAX = 32;
 
     private final Spool spool;
 
-    /// For the times of changes, and for how current the store is.
+    /// Two separate histories: one for timestamping changes, and one for computing how current the
+    /// store is.
     final RevisionTimestamps changeTimes = new RevisionTimestamps();
 
     private final RevisionTimestamps storeTimes = new RevisionTimestamps();
@@ -39,7 +40,7 @@ final class ArchiverProgress {
     private Optional<String> problem = Optional.empty();
     private Optional<String> storeProblem = Optional.empty();
 
-    /// The revision where a chain begins that no snapshot leads to yet.
+    /// The start revision of a chain whose base snapshot is pending.
     private OptionalLong lacksBase = OptionalLong.empty();
 
     private Optional<String> baseProblem = Optional.empty();
@@ -55,10 +56,10 @@ final class ArchiverProgress {
     private long forks;
     private Deliveries deliveries = Deliveries.NONE;
 
-    /// The last revision of each lineage that was brought into the store.
+    /// The last uploaded revision of each lineage.
     private final Map<LineageId, Long> published = new HashMap<>();
 
-    // Written for each revision, by the one who follows.
+    // Updated by the watch thread for every revision.
     private volatile long receivedRevision;
     private final AtomicLong receivedEvents = new AtomicLong();
 
@@ -90,9 +91,9 @@ final class ArchiverProgress {
         state = next;
     }
 
-    /// A chain begins or goes on here.
+    /// Records that a chain starts or resumes at a revision.
     ///
-    /// @param inStore the last revision that the store is known to have
+    /// @param inStore the last revision known to be in the store
     synchronized void startFrom(LineageId in, long revision, long inStore) {
         if (!lineage.equals(Optional.of(in))) {
             changeTimes.clear();
@@ -103,7 +104,7 @@ final class ArchiverProgress {
         }
         lineage = Optional.of(in);
         receivedRevision = revision;
-        // What a run before has left is published while the store is still being read.
+        // Segments from a previous run may have been uploaded while the store was being read.
         archivedRevision =
                 lacksBase.isPresent() ? inStore : Math.max(inStore, published.getOrDefault(in, 0L));
         rollback = Optional.empty();
@@ -111,7 +112,7 @@ final class ArchiverProgress {
 
     synchronized void connected(Endpoint to) {
         if (!endpoint.equals(Optional.of(to))) {
-            // That was another member's history.
+            // The suspected rollback applied to the previous member.
             rollback = Optional.empty();
         }
         endpoint = Optional.of(to);
@@ -128,7 +129,7 @@ final class ArchiverProgress {
         problem = Optional.of(text);
     }
 
-    /// The store did not take a segment.
+    /// Records a failed segment upload.
     synchronized void refused(String why) {
         storeProblem = Optional.of(why);
         deliveries = deliveries.andFailure();
@@ -157,27 +158,28 @@ final class ArchiverProgress {
         currentAsOf = storeTimes.before(archivedRevision + 1).or(() -> currentAsOf);
     }
 
-    /// What a run before has brought into the store.
+    /// Records the last revision that a previous run uploaded.
     synchronized void inStore(LineageId in, long last) {
         published.merge(in, last, Math::max);
     }
 
-    /// Until a snapshot is stored that leads to a chain, nobody can bring back what the chain has.
+    /// Records whether the base snapshot is pending. The chain cannot be restored until that
+    /// snapshot is stored.
     ///
-    /// @param start where the chain begins that lacks one; empty when none does
+    /// @param start the start revision of the chain; empty if no snapshot is pending
     synchronized void lacksBase(OptionalLong start) {
         lacksBase = start;
         baseProblem = Optional.empty();
     }
 
-    /// @param start of the chain that it was to lead to
+    /// @param start the start revision of the chain that needs the snapshot
     synchronized void baseFailed(long start, String why) {
         if (lacksBase.equals(OptionalLong.of(start))) {
             baseProblem = Optional.of(why);
         }
     }
 
-    /// A snapshot leads to the chain that begins at a revision.
+    /// Records that the chain starting at this revision now has its base snapshot.
     synchronized void based(LineageId in, long start) {
         if (lacksBase.equals(OptionalLong.of(start))) {
             lacksBase(OptionalLong.empty());
@@ -195,7 +197,7 @@ final class ArchiverProgress {
         currentAsOf = storeTimes.before(archivedRevision + 1).or(() -> currentAsOf);
     }
 
-    /// When a member last answered a linearizable read, by [System#nanoTime].
+    /// Returns the [System#nanoTime] of the last successful linearizable read.
     synchronized long lookedNanos() {
         return lookedNanos;
     }
@@ -212,7 +214,7 @@ final class ArchiverProgress {
         return rollback;
     }
 
-    /// Another lineage was opened, since the history was not the archived one.
+    /// Records that a new lineage was started after a rollback.
     synchronized void forked() {
         forks++;
     }
@@ -231,15 +233,15 @@ final class ArchiverProgress {
         return lineage;
     }
 
-    /// @param of the lineage that was followed when the member was asked: at the same revision of
-    ///   another one it had other data
+    /// @param of the lineage at the time of the request; the same revision has different data in
+    ///   another lineage
     synchronized void mark(LineageId of, HashKvSample mark) {
         if (lineage.equals(Optional.of(of)) && marks.size() < MARKS_MAX) {
             marks.add(mark);
         }
     }
 
-    /// The marks that a segment with this last revision can carry.
+    /// Removes and returns the samples that belong in a segment ending at this revision.
     synchronized List<HashKvSample> takeMarks(long last) {
         var ripe = marks.stream().filter(mark -> mark.revision() <= last).toList();
         marks.removeAll(ripe);
@@ -254,7 +256,7 @@ final class ArchiverProgress {
         return auth;
     }
 
-    /// Whether a change of users or roles is to have a snapshot yet.
+    /// Records whether an auth change is still waiting for a snapshot.
     synchronized void usersChanged(boolean waiting) {
         usersChanged = waiting;
     }

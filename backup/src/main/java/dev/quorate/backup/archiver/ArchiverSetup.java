@@ -15,15 +15,14 @@ import dev.quorate.manager.etcd.WatchClient;
 import java.nio.file.Path;
 import java.time.InstantSource;
 
-/// What an archiver works with. All of it stays the caller's to close.
+/// The dependencies of an [Archiver]. The caller closes them.
 ///
-/// @param uid of the cluster that must own the folder in the store
-/// @param lineage that of the cluster's create or restore
-/// @param storeIdentity of the store that `backups` and `log` lie in
-/// @param chains how the log is encrypted
-/// @param spool a directory of this manager's own, on a disk that survives a restart; for one
-///   archiver at a time
-/// @param gate is passed before each object that is put into the store, and may throw
+/// @param uid the UID of the cluster that must own the repository
+/// @param lineage the lineage in which the cluster was created or restored
+/// @param storeIdentity identifies the store behind `backups` and `log`
+/// @param chains provides the encryption settings
+/// @param spool a local directory on persistent storage, used by one archiver at a time
+/// @param gate called before each write to the store; may throw
 public record ArchiverSetup(
         String uid,
         LineageId lineage,
@@ -41,17 +40,17 @@ public record ArchiverSetup(
         ArchiveSettings settings,
         InstantSource clock) {
 
-    /// @throws OperatorException when the members are not those of the archive
+    /// @throws OperatorException if the members belong to a different cluster than the archive
     void requireSameCluster(long clusterId, LineageId archived) {
         var found = "%016x".formatted(clusterId);
         if (!found.equals(archived.clusterId())) {
             throw new OperatorException(
                     Failure.REFUSED,
                     ErrorCode.FOREIGN_CLUSTER,
-                    "the members are of cluster %s, and the archive is of %s"
+                    "cannot archive: the members report cluster ID %s, but the archive belongs to cluster ID %s"
                             .formatted(found, archived.clusterId()),
-                    "Nothing of them was archived.",
-                    "quorate cluster status " + backups.cluster());
+                    "No changes from these members were archived.",
+                    "quorate cluster status -c " + backups.cluster());
         }
     }
 }

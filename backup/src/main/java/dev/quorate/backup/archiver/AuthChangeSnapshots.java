@@ -4,14 +4,14 @@ import dev.quorate.manager.etcd.WatchClient.AuthState;
 
 import java.io.IOException;
 
-/// Users and roles are in no watch, so a change of them wants a new base, for which a member gives
-/// a whole snapshot. A script that grants the same roles again and again changes them, too: the
-/// next base waits ever longer then, and has all changes until it is taken. One that was not taken
-/// is tried again, ever more rarely.
+/// Takes a snapshot when users or roles change, because watches do not report auth changes.
+///
+/// A script that repeatedly grants the same roles also changes the auth revision, so the delay
+/// between snapshots grows exponentially. Failed snapshots are also retried with backoff.
 final class AuthChangeSnapshots {
     private static final int LOOKS_MAX = 16;
 
-    /// An hour, at a look each half minute.
+    /// One hour at one poll every 30 seconds.
     private static final int REST_MAX = 120;
 
     private final BaseSnapshots bases;
@@ -22,11 +22,11 @@ final class AuthChangeSnapshots {
     private int rest = 1;
     private int looksLeft = 1;
 
-    /// What the newest snapshot has of users and roles. The one who saw a change may have been
-    /// ended before there was a snapshot of it, and while nobody looked there may have been more.
+    /// Reads the auth state of the newest snapshot. Auth may have changed while no archiver ran, or
+    /// an archiver may have exited before it took the snapshot.
     @FunctionalInterface
     interface Kept {
-        /// @return [AuthState#UNKNOWN] when there is no snapshot
+        /// @return [AuthState#UNKNOWN] if there is no snapshot
         AuthState read() throws IOException;
     }
 
@@ -56,9 +56,9 @@ final class AuthChangeSnapshots {
             }
             looks = Math.min(2 * looks, LOOKS_MAX);
             looksLeft = looks;
-            // One by the clock may have come in between.
+            // A scheduled snapshot may already include the change.
             if (!seen.equals(kept.read())) {
-                bases.take("users or roles have changed");
+                bases.take("users or roles changed");
                 rest = Math.min(2 * rest, REST_MAX);
             }
         }
@@ -67,7 +67,7 @@ final class AuthChangeSnapshots {
         looksLeft = rest;
     }
 
-    /// Whether the last change is to have a snapshot yet.
+    /// Returns whether the last change is still waiting for a snapshot.
     boolean waiting() {
         return !based.equals(AuthState.UNKNOWN) && !latest.equals(based);
     }

@@ -7,16 +7,15 @@ import dev.quorate.backup.repository.BackupRepository;
 import java.io.IOException;
 import java.time.Instant;
 
-/// Snapshots that a chain of changes can start from.
+/// Takes the base snapshots from which archive chains start.
 @FunctionalInterface
 public interface BaseSnapshots {
-    /// Takes one now, into the lineage that the store says is current; see
-    /// [BackupRepository#lineages].
+    /// Takes a snapshot in the current lineage; see [BackupRepository#lineages].
     ///
-    /// @param reason why, in a few words
+    /// @param reason a short explanation for the operator
     Base take(String reason) throws IOException, InterruptedException;
 
-    /// @param compactRevision its history reaches back to here; -1 when nothing was compacted
+    /// @param compactRevision the start of the snapshot's history; -1 if never compacted
     record Base(LineageId lineage, long revision, long compactRevision, Instant takenAt) {
         static Base of(Manifest manifest) {
             return new Base(

@@ -8,14 +8,14 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 
-/// Where the archiver goes on.
+/// The point at which the archiver starts or resumes.
 ///
-/// @param beforeLast H of the revision before the position's, to see whether the cluster still has
-///   the same there; empty when it is not known, or nothing is archived yet
-/// @param inStore the last revision that the store has
-/// @param earliest a time before which none of the changes to come was made
-/// @param begins whether a new chain starts here, from a snapshot
-/// @param astray members that have other data than the snapshot that the chain starts from
+/// @param beforeLast the chain hash of the revision before the position, used to detect a rollback;
+///   empty if unknown or if nothing is archived yet
+/// @param inStore the last revision in the store
+/// @param earliest a lower bound for the commit time of all later changes
+/// @param begins whether a new chain starts here
+/// @param astray the members whose data differs from the base snapshot
 record ChainStart(
         LogPosition position,
         Optional<ChainHash> beforeLast,

@@ -27,7 +27,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 
-/// An [Archiver] of a cluster that this manager knows, with all that it works with.
+/// Creates and owns an [Archiver] and its watch client for a managed cluster.
 public final class ClusterArchiver implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterArchiver.class);
     private static final Duration OBSERVE_DEADLINE = Duration.ofSeconds(5);
@@ -40,12 +40,12 @@ public final class ClusterArchiver implements AutoCloseable {
         this.archiver = archiver;
     }
 
-    /// Where things are and who asks.
+    /// The store and execution context of the archiver.
     ///
-    /// @param store stays the caller's to close
-    /// @param storeAddress where it is: what went there is remembered here with it
-    /// @param person for whom snapshots are taken, as others see it who find the cluster held
-    /// @param gate is passed before each object that is put into the store, and may throw
+    /// @param store closed by the caller
+    /// @param storeAddress recorded locally with each upload
+    /// @param person the user shown as the lock holder while a base snapshot is taken
+    /// @param gate called before each write to the store; may throw
     public record Place(
             BackupStore store,
             StoreAddress storeAddress,
@@ -54,10 +54,11 @@ public final class ClusterArchiver implements AutoCloseable {
             Gate gate,
             InstantSource clock) {}
 
-    /// Looks at the cluster, since its id is part of the lineage; nothing is archived yet.
+    /// Creates the archiver without starting it. This queries the cluster, because its ID is part
+    /// of the lineage.
     ///
-    /// @param cluster stays the caller's to close
-    /// @throws dev.quorate.OperatorException when the cluster cannot be looked at
+    /// @param cluster closed by the caller
+    /// @throws dev.quorate.OperatorException if the cluster is unreachable or has no quorum
     public static ClusterArchiver of(Cluster cluster, Place place, ArchiveSettings settings)
             throws IOException, InterruptedException {
         new AgeRecipients(cluster.spec().backup().recipients()).check();
@@ -99,7 +100,7 @@ public final class ClusterArchiver implements AutoCloseable {
     private static BaseSnapshots.Base base(
             Cluster cluster, BackupRepository backups, Place place, String reason)
             throws IOException, InterruptedException {
-        var what = "a snapshot for the archive of %s: %s".formatted(cluster.name(), reason);
+        var what = "base snapshot for the archive of %s: %s".formatted(cluster.name(), reason);
         try (var hold = cluster.state().locks().takeYielding(Role.BACKUP, what, place.person())) {
             var capture =
                     new SnapshotBackup(
@@ -120,7 +121,7 @@ public final class ClusterArchiver implements AutoCloseable {
         return archiver;
     }
 
-    /// After the archiver has ended.
+    /// Closes the watch client. Call it after the archiver has stopped.
     @Override
     public void close() {
         changes.close();

@@ -19,16 +19,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Looks at the cluster beside the watch: its revision, its users and roles, and now and then what
-/// it has, as HashKV.
+/// Periodically polls the cluster for its revision, auth state and HashKV, alongside the watch.
 final class ClusterSampler {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterSampler.class);
     private static final Duration AUTH_EVERY = Duration.ofSeconds(30);
 
-    /// On a large database it takes seconds.
+    /// HashKV takes seconds on a large database.
     private static final Duration HASH_PATIENCE = Duration.ofSeconds(60);
 
-    /// Two followers at the same revision: one that is damaged differs from the other.
+    /// Two followers at the same revision are enough to detect that one is corrupt.
     private static final int SAMPLED_MEMBERS = 2;
 
     private final WatchClient changes;
@@ -62,12 +61,13 @@ final class ClusterSampler {
         this.clock = clock;
     }
 
-    /// Looks at the revision until interrupted.
+    /// Polls the revision until interrupted.
     void run() throws InterruptedException {
         again(this::look);
     }
 
-    /// Samples HashKV until interrupted, on a thread of its own: of a large database it takes long.
+    /// Samples HashKV until interrupted. This needs its own thread, because it is slow on a large
+    /// database.
     void runForSamples() throws InterruptedException {
         again(_ -> {
             if (due(sampleNanos, settings.sampleEvery())) {
@@ -77,15 +77,15 @@ final class ClusterSampler {
         });
     }
 
-    /// A snapshot that the archive may lack.
+    /// Takes the pending base snapshot, if any.
     @FunctionalInterface
     interface DueBase {
         void take() throws IOException, InterruptedException;
     }
 
-    /// Looks at users and roles until interrupted, on a thread of its own: a change of them takes a
-    /// whole snapshot, and meanwhile nobody would know how current the archive is. So does a base
-    /// that is due.
+    /// Polls the auth state and takes pending base snapshots until interrupted. This needs its own
+    /// thread, because a snapshot would otherwise delay the revision polls that show how current
+    /// the archive is.
     void runForUsers() throws InterruptedException {
         again(endpoint -> {
             if (due(authNanos, AUTH_EVERY)) {
@@ -93,7 +93,7 @@ final class ClusterSampler {
                 try {
                     dueBase.take();
                 } catch (IOException | OperatorException failed) {
-                    LOG.atDebug().setCause(failed).log("no snapshot leads to the archive yet");
+                    LOG.atDebug().setCause(failed).log("cannot take the pending base snapshot");
                 }
                 auth(endpoint);
             }
@@ -112,7 +112,7 @@ final class ClusterSampler {
                 try {
                     question.ask(endpoint.get());
                 } catch (EtcdException | IOException | OperatorException unanswered) {
-                    LOG.atDebug().setCause(unanswered).log("the cluster was not looked at");
+                    LOG.atDebug().setCause(unanswered).log("cannot poll the cluster");
                 }
             }
         }
@@ -122,8 +122,8 @@ final class ClusterSampler {
         return System.nanoTime() - sinceNanos >= every.toNanos();
     }
 
-    /// A linearizable read that begins after a revision was received tells at least that revision,
-    /// unless the cluster's history was rolled back.
+    /// A linearizable read that starts after a revision was received returns at least that
+    /// revision, unless the cluster was rolled back.
     private void look(Endpoint endpoint) throws EtcdException, InterruptedException {
         long known = progress.receivedRevision();
         var at = clock.instant();
@@ -132,7 +132,7 @@ final class ClusterSampler {
             progress.looked(new RevisionTimestamps.Look(at, revision));
         } else if (progress.receivedRevision() >= known) {
             progress.rolledBack(
-                    "the cluster is at revision %d, and %d was received from it before"
+                    "the cluster is at revision %d, but revision %d was already received from it"
                             .formatted(revision, known));
         }
     }
@@ -154,7 +154,8 @@ final class ClusterSampler {
             try {
                 var sample = etcd.hash(endpoint, revision, HASH_PATIENCE);
                 progress.compacted(sample.compactRevision());
-                // At the revision of a compaction some members tell another hash (3.5.5).
+                // At the compact revision itself, some members report a different hash (etcd
+                // 3.5.5).
                 if (sample.compactRevision() != revision) {
                     marks.add(
                             new HashKvSample(
@@ -168,7 +169,7 @@ final class ClusterSampler {
                 LOG.atDebug()
                         .addKeyValue("member", endpoint)
                         .setCause(behindOrGone)
-                        .log("no HashKV");
+                        .log("HashKV request failed");
             }
         }
         marks.forEach(mark -> progress.mark(lineage, mark));
@@ -180,9 +181,10 @@ final class ClusterSampler {
         }
     }
 
-    /// All writes wait for the HashKV of the leader: it is asked where it is alone.
+    /// Selects the members to sample. HashKV on the leader blocks all writes, so the leader is used
+    /// only if there is no other member.
     ///
-    /// @param members that serve, followers before the leader, which need not be among them
+    /// @param members the healthy members, followers first; may not include the leader
     static List<Endpoint> sampled(List<Endpoint> members, Etcd etcd, Duration patience)
             throws InterruptedException {
         var led = !members.isEmpty() && leads(etcd.probe(members.getLast(), patience));

@@ -27,17 +27,17 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Asks etcd how long leases last, at the first sight of each in a change: once it has run out,
-/// nobody knows any more. The watch does not wait for that.
+/// Fetches the TTL of each lease when it first appears in an event, because the TTL is unavailable
+/// after the lease expires. The watch does not wait for the result.
 ///
-/// A lease that no key hangs on is in no change, so now and then all of them are listed, which also
-/// tells which are gone. A client may grant an id anew, for another time, and nothing tells of
-/// that: one that was gone, or was named again since, is asked about once more when a list has it.
+/// Leases without keys appear in no event, so all leases are also listed periodically, which
+/// reveals expired leases too. A client can reuse a lease ID with another TTL without any event. A
+/// listed lease is therefore queried again if it had expired or has appeared in another event.
 final class LeaseTtlFetcher {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseTtlFetcher.class);
     private static final int SEEN_MAX = 100_000;
 
-    /// No more of a list are asked about before the next: that must not keep a cluster busy.
+    /// The maximum number of TTL queries per listing, to limit the load on the cluster.
     private static final int LISTED_MAX = 1000;
 
     private static final Duration POLL = Duration.ofMillis(500);
@@ -49,7 +49,7 @@ final class LeaseTtlFetcher {
     private final BlockingQueue<LeaseGrant> answered = new LinkedBlockingQueue<>();
     private final AtomicInteger open = new AtomicInteger();
 
-    /// What came of lists. Nobody waits for it.
+    /// The results from listings, which segment finalization does not wait for.
     private final BlockingQueue<LeaseGrant> found = new LinkedBlockingQueue<>();
 
     private final Map<Long, Answer> seen =
@@ -63,10 +63,10 @@ final class LeaseTtlFetcher {
                         }
                     });
 
-    // Of the thread that asks.
+    // Used only by the fetcher thread.
     private final Queue<Long> listed = new ArrayDeque<>();
 
-    /// With the seconds that were last told of each.
+    /// The last reported TTL of each live lease, in seconds.
     private final Map<Long, Long> living = new HashMap<>();
 
     private long listedNanos;
@@ -83,21 +83,21 @@ final class LeaseTtlFetcher {
         this.listedNanos = System.nanoTime() - settings.listEvery().toNanos();
     }
 
-    /// A change named a lease. By one thread only.
+    /// Records that an event refers to a lease. Must be called from a single thread.
     void saw(long lease) {
         if (lease != 0
                 && seen.merge(lease, Answer.CURRENT, (_, _) -> Answer.DOUBTFUL) == Answer.CURRENT) {
             open.incrementAndGet();
             if (!unasked.offer(lease)) {
-                // If it lives, the next list brings it up again.
+                // If the lease is still live, the next listing finds it.
                 open.decrementAndGet();
                 seen.remove(lease);
             }
         }
     }
 
-    /// What is known by now; leases of changes that are still being asked about are waited for a
-    /// moment and come later else.
+    /// Returns the results so far. Waits briefly for pending queries about leases from events;
+    /// slower results are returned by a later call.
     List<LeaseGrant> take(Duration wait) throws InterruptedException {
         var grants = new ArrayList<LeaseGrant>();
         long until = System.nanoTime() + wait.toNanos();
@@ -113,10 +113,10 @@ final class LeaseTtlFetcher {
         return grants;
     }
 
-    /// Answers questions until interrupted.
+    /// Processes queries until interrupted.
     void run(Connection connection) throws InterruptedException {
         while (true) {
-            // Where nothing changes, nobody takes what is found.
+            // An idle cluster produces no segments, so nothing drains the results.
             if (found.size() < LISTED_MAX
                     && System.nanoTime() - listedNanos >= settings.listEvery().toNanos()) {
                 list(connection.endpoint());
@@ -147,12 +147,12 @@ final class LeaseTtlFetcher {
                     .limit(LISTED_MAX)
                     .forEach(listed::add);
         } catch (EtcdException unanswered) {
-            LOG.atDebug().setCause(unanswered).log("leases were not listed");
+            LOG.atDebug().setCause(unanswered).log("cannot list leases");
         }
     }
 
     private void askOfList(Connection connection, long lease) throws InterruptedException {
-        // A change may have named it meanwhile.
+        // An event may have triggered a query in the meantime.
         if (seen.put(lease, Answer.CURRENT) != Answer.CURRENT) {
             var told = living.get(lease);
             var grant = ask(connection, lease);
@@ -172,13 +172,13 @@ final class LeaseTtlFetcher {
                 seen.put(lease, Answer.DOUBTFUL);
             }
         } catch (EtcdException unanswered) {
-            // If it lives, the next list brings it up again.
+            // If the lease is still live, the next listing finds it.
             seen.remove(lease);
         }
         return new LeaseGrant(lease, seconds, clock.instant());
     }
 
-    /// Which member is followed at the moment.
+    /// Provides the member that is currently watched.
     @FunctionalInterface
     interface Connection {
         Endpoint endpoint() throws InterruptedException;

@@ -17,8 +17,8 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 
-/// Deletes segments from the store once merged ones hold their changes, too. Who has listed them
-/// may still be reading, so they go when that was so the time before already.
+/// Deletes segments whose changes are also in a merged segment. A reader may still be using an
+/// older listing, so a segment is deleted only if it was already redundant in the previous pass.
 final class MergedSegmentCleaner {
     private static final Logger LOG = LoggerFactory.getLogger(MergedSegmentCleaner.class);
     private static final Duration EVERY = Duration.ofMinutes(30);
@@ -28,23 +28,23 @@ final class MergedSegmentCleaner {
     private final Path directory;
     private Set<Entry> before = Set.of();
 
-    /// @param directory for a segment that is being read
+    /// @param directory the scratch directory for downloaded segments
     MergedSegmentCleaner(ChangeLog log, Gate gate, Path directory) {
         this.log = log;
         this.gate = gate;
         this.directory = directory;
     }
 
-    /// Works until interrupted.
+    /// Runs until interrupted.
     void run() throws InterruptedException {
-        // A daemon begins with all its clusters at once, and each takes memory for its catalogue.
+        // Add jitter: the daemon starts all clusters at once, and each catalog needs memory.
         SegmentUploader.pause(
                 EVERY.multipliedBy(ThreadLocalRandom.current().nextInt(100)).dividedBy(100));
         while (true) {
             try {
                 tidy();
             } catch (OperatorException | IOException refused) {
-                LOG.atDebug().setCause(refused).log("merged segments stay in the store as well");
+                LOG.atDebug().setCause(refused).log("cannot delete the parts of merged segments");
             }
             SegmentUploader.pause(EVERY);
         }
@@ -63,11 +63,11 @@ final class MergedSegmentCleaner {
         before = now.values().stream().flatMap(List::stream).collect(Collectors.toSet());
     }
 
-    /// Its parts are the only other copy.
+    /// Verifies the merged segment, because its parts are the only other copy.
     private boolean whole(Entry merged) throws IOException {
         var problem = log.inspect(merged, ScratchDirectory.at(directory));
         problem.ifPresent(text ->
-                LOG.atWarn().addKeyValue("segment", merged.key()).log("a merged segment {}", text));
+                LOG.atWarn().addKeyValue("segment", merged.key()).log("merged segment {}", text));
         return problem.isEmpty();
     }
 }

@@ -34,20 +34,20 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/// Finds out where the archive goes on: from what the store and the spool have, or, where that
-/// cannot be continued, from a snapshot.
+/// Determines where archiving resumes: after the segments in the store and the spool, or from a
+/// snapshot if they cannot be continued.
 final class ResumePointResolver {
     private static final String ANOTHER_CHAIN =
-            "the archive is encrypted for others than before, or this manager lacks the key of its"
-                    + " chain, and the cluster was compacted meanwhile";
+            "the recipients changed or the chain key is missing, and the cluster was compacted in"
+                    + " the meantime";
 
-    private static final String NOT_ARCHIVED = "the cluster was compacted before the archive began";
+    private static final String NOT_ARCHIVED = "the cluster was compacted before archiving started";
 
-    /// The newest segment may only be out of reach. Without it, changes that are there would be
-    /// called missing.
+    /// The time to wait for an unreadable newest segment. The failure may be temporary, and
+    /// skipping the segment would report its changes as missing.
     private static final Duration UNREAD_MAX = Duration.ofMinutes(5);
 
-    /// On a large database it takes seconds.
+    /// HashKV takes seconds on a large database.
     private static final Duration HASH_PATIENCE = Duration.ofSeconds(60);
 
     private final ArchiverSetup setup;
@@ -57,7 +57,7 @@ final class ResumePointResolver {
     private final PendingBaseSnapshot lateBase;
     private final long begunNanos = System.nanoTime();
 
-    /// The revision of the last snapshot that was taken for a chain to start from, 0 for none.
+    /// The revision of the last base snapshot that this archiver took, or 0.
     private long based;
 
     ResumePointResolver(ArchiverSetup setup, Spool spool, ArchiverProgress progress) {
@@ -68,7 +68,7 @@ final class ResumePointResolver {
         this.lateBase = new PendingBaseSnapshot(setup.spool());
     }
 
-    /// Where an archiver that has just started goes on.
+    /// Returns the resume point for a newly started archiver.
     ChainStart resume() throws IOException, InterruptedException {
         setup.backups().refuseOthers(setup.uid(), setup.key().verifyingKey());
         var lineage = lineage();
@@ -101,7 +101,7 @@ final class ResumePointResolver {
             return restart(lineage, last.last(), ANOTHER_CHAIN);
         }
         if (backups(lineage).isEmpty()) {
-            setup.bases().take("there is no snapshot that the archive can start from");
+            setup.bases().take("no usable snapshot exists");
         }
         if (spooled.isPresent()) {
             return new ChainStart(
@@ -131,12 +131,13 @@ final class ResumePointResolver {
             return Optional.of(
                     setup.log().beforeLast(entry, spool.tail().resolveSibling("newest")));
         } catch (SegmentException damaged) {
-            // Its footer is signed and says where the chain is; a look at it names the damage.
+            // The signed footer still gives the chain position. Verification reports the
+            // corruption.
             return Optional.empty();
         }
     }
 
-    /// Where it goes on after the chain could not be continued.
+    /// Returns the start of a new chain after the previous one could not be continued.
     ChainStart after(WatchOutcome ended) throws IOException, InterruptedException {
         long last = progress.receivedRevision();
         return switch (ended) {
@@ -144,27 +145,27 @@ final class ResumePointResolver {
                     restart(
                             lineage(),
                             last,
-                            "the cluster was compacted at revision %d while %d was the last one archived"
+                            "the cluster was compacted at revision %d when the archive was at revision %d"
                                     .formatted(compactRevision, last));
             case TooFarBehind(var clusterRevision) ->
                     restart(
                             lineage(),
                             last,
-                            "the archive was at revision %d when the cluster was at %d, too far to catch up"
+                            "the archive was too far behind to catch up: revision %d, cluster at %d"
                                     .formatted(last, clusterRevision));
             case Hole(var expected, var found) ->
                     restart(
                             lineage(),
                             last,
-                            "the members' watches leave out the revisions %d to %d"
+                            "the members' watches skipped revisions %d to %d"
                                     .formatted(expected, found - 1));
             case RolledBack _ -> restart(successor(last), 0, "");
             case Stopped _, Lost _, SpoolFull _ ->
-                    throw new IllegalStateException("it can be continued: " + ended);
+                    throw new IllegalStateException("the chain can still be continued: " + ended);
         };
     }
 
-    /// Doing it again, after what follows has failed, opens no other.
+    /// Starts a successor lineage, unless an earlier failed attempt already started one.
     private LineageId successor(long last) throws IOException, InterruptedException {
         var closed = lineage();
         return progress.status().lineage().equals(Optional.of(closed))
@@ -197,12 +198,13 @@ final class ResumePointResolver {
         progress.forked();
         var next = lineage();
         if (next.equals(closed)) {
-            throw new IOException("the store does not show yet what follows lineage " + closed);
+            throw new IOException(
+                    "the backup store does not yet list the successor of lineage " + closed);
         }
         return next;
     }
 
-    /// Users and roles as the newest snapshot has them; unknown when there is none.
+    /// Returns the auth state of the newest snapshot, or unknown if there is none.
     AuthState users() throws IOException {
         return newest(lineage())
                 .map(Manifest::auth)
@@ -210,7 +212,7 @@ final class ResumePointResolver {
                 .orElse(AuthState.UNKNOWN);
     }
 
-    /// A change of users does not raise the revision.
+    /// Breaks ties by time, because an auth change does not increase the revision.
     private Optional<Manifest> newest(LineageId lineage) throws IOException {
         return backups(lineage).stream()
                 .map(Backup::manifest)
@@ -224,10 +226,10 @@ final class ResumePointResolver {
                 .toList();
     }
 
-    /// A chain begins anew, from the newest snapshot when the cluster still has what follows it,
-    /// else from one that is taken now.
+    /// Starts a new chain from the newest snapshot if the cluster still has all later revisions,
+    /// otherwise from a new snapshot.
     ///
-    /// @param last the last revision that is archived, 0 when none is
+    /// @param last the last archived revision, or 0
     private ChainStart restart(LineageId lineage, long last, String reason)
             throws IOException, InterruptedException {
         spool.addSetAside();
@@ -243,14 +245,14 @@ final class ResumePointResolver {
         var base =
                 standing == Standing.CONTINUED
                         ? Base.of(newest.orElseThrow())
-                        : setup.bases().take("the archive starts from it");
+                        : setup.bases().take("starting a new chain");
         based = standing == Standing.CONTINUED ? 0 : base.revision();
         if (!base.lineage().equals(lineage)) {
             throw new IOException(
-                    "the snapshot is of lineage %s, and the archive of %s"
+                    "the snapshot belongs to lineage %s, but the archive to %s"
                             .formatted(base.lineage(), lineage));
         }
-        // A snapshot between the two does not close all that is missing.
+        // A snapshot in between does not cover all missing revisions.
         long archived = last > 0 ? last : leftovers.asideUpTo(lineage);
         var late = lateBase(lineage);
         long kept =
@@ -269,8 +271,8 @@ final class ResumePointResolver {
                 standing == Standing.CONTINUED ? astray : Set.of());
     }
 
-    /// The cluster was compacted beyond the last snapshot before that was stored, and might be each
-    /// time. So the chain starts at once, and a snapshot that leads to it is taken meanwhile.
+    /// Starts the chain immediately and takes its base snapshot in the background. This is needed
+    /// when the cluster compacts past each snapshot before its upload finishes.
     private ChainStart ahead(LineageId lineage, long last, String reason)
             throws IOException, InterruptedException {
         var at = setup.clock().instant();
@@ -300,11 +302,11 @@ final class ResumePointResolver {
                 progress.problem(String.valueOf(unanswered.getMessage()));
             }
         }
-        throw new IOException("no member tells how far the cluster is");
+        throw new IOException("cannot get the current revision from any member");
     }
 
-    /// Takes the snapshot that a chain lacks which has begun without one. To be called now and
-    /// then, beside the one who follows.
+    /// Takes the pending base snapshot, if any. Call it periodically, from a thread other than the
+    /// watch thread.
     void takeLateBase() throws IOException, InterruptedException {
         var due = lateBase.due();
         if (due.isPresent()) {
@@ -313,7 +315,7 @@ final class ResumePointResolver {
             } catch (IOException | OperatorException failed) {
                 progress.baseFailed(
                         due.get().start(),
-                        "no snapshot leads to what is archived: " + failed.getMessage());
+                        "the archive has no base snapshot yet: " + failed.getMessage());
                 throw failed;
             }
         }
@@ -322,12 +324,12 @@ final class ResumePointResolver {
     private void takeLateBase(PendingBaseSnapshot.Due chain)
             throws IOException, InterruptedException {
         if (lineage().equals(chain.lineage())) {
-            // One by the clock may have come in between.
+            // A scheduled snapshot may have been taken in the meantime.
             var taken = newest(chain.lineage()).filter(base -> base.revision() >= chain.start());
             var base =
                     taken.isPresent()
                             ? Base.of(taken.get())
-                            : setup.bases().take("the archive has begun ahead of it");
+                            : setup.bases().take("the chain started without a snapshot");
             nameGap(chain.lineage(), chain.kept(), base, chain.reason());
             progress.based(chain.lineage(), chain.start());
         }
@@ -354,17 +356,17 @@ final class ResumePointResolver {
         setup.log().record(gap, setup.key());
     }
 
-    /// How the cluster stands to a snapshot of it.
+    /// The relation between the cluster's history and a snapshot.
     private enum Standing {
-        /// It has all that came after.
+        /// The cluster continues the snapshot's history and still has all later revisions.
         CONTINUED,
-        /// Its history is another one.
+        /// The cluster has a different history.
         SET_BACK,
-        /// Nothing proves that it still has what came after, or that this came after.
+        /// The later revisions may be unavailable or may belong to a different history.
         UNKNOWN
     }
 
-    /// @param astray is given the members that have another history than the snapshot
+    /// @param astray receives the members whose history differs from the snapshot
     private Standing standing(Manifest base, Set<Endpoint> astray)
             throws IOException, InterruptedException {
         var patience = setup.settings().patience();
@@ -386,7 +388,8 @@ final class ResumePointResolver {
                     if (contradicted
                             && standing == Standing.CONTINUED
                             && sample.member().equals(base.source().member())) {
-                        // Against another, no member vouches alone for what it gave itself.
+                        // If another member disagrees, the source member cannot confirm its own
+                        // snapshot.
                         vouchedByItsSource = true;
                         continue;
                     }
@@ -400,21 +403,21 @@ final class ResumePointResolver {
                     return Standing.SET_BACK;
                 }
             } catch (EtcdException unanswered) {
-                // Another member may tell.
+                // Try the next member.
                 progress.problem(String.valueOf(unanswered.getMessage()));
             }
         }
         if (!astray.isEmpty() && !vouchedByItsSource) {
             throw new IOException(
-                    "one member has another history than snapshot %s, and no other answers"
+                    "the history of one member differs from snapshot %s, and no other member is reachable"
                             .formatted(base.id()));
         }
         return Standing.UNKNOWN;
     }
 
-    /// Revisions may have gone on beyond the snapshot since the cluster was set back. Hashes
-    /// compare only where as much is compacted, and at the revision of a compaction some members
-    /// tell another one (3.5.5).
+    /// Compares hashes, because a rolled-back cluster may have passed the snapshot's revision
+    /// again. Hashes are comparable only with equal compact revisions, and at the compact revision
+    /// itself some members report a different hash (etcd 3.5.5).
     private static Standing compare(Manifest base, MemberHash sample) {
         long compacted = Math.max(0, base.compactRevision());
         if (Math.max(0, sample.compactRevision()) != compacted || compacted == base.revision()) {

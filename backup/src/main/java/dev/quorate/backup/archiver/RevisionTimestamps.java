@@ -4,20 +4,20 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Optional;
 
-/// When the cluster was at which revision, as linearizable reads told: what is above the revision
-/// of one was made after that read began.
+/// Records the cluster revision over time from linearizable reads. Any revision above a read's
+/// result was committed after that read started.
 final class RevisionTimestamps {
     private static final int LOOKS_MAX = 100_000;
 
     private final ArrayDeque<Look> looks = new ArrayDeque<>();
 
-    /// @param at when the read began
+    /// @param at when the read started
     record Look(Instant at, long revision) {}
 
     synchronized void add(Look look) {
         var last = looks.peekLast();
         if (last != null && last.revision() >= look.revision()) {
-            // The same revision, later: the earlier look says less.
+            // For the same revision, the later read gives the tighter bound.
             looks.removeLast();
         }
         looks.addLast(look);
@@ -26,10 +26,10 @@ final class RevisionTimestamps {
         }
     }
 
-    /// When a revision was made, at the earliest. Revisions are asked for in ascending order: what
-    /// is older than the answer is forgotten.
+    /// Returns the earliest possible commit time of a revision. Revisions must be queried in
+    /// ascending order, because older entries are discarded.
     ///
-    /// @return empty when no look was below it
+    /// @return empty if no read returned a lower revision
     synchronized Optional<Instant> before(long revision) {
         Optional<Look> latest = Optional.empty();
         while (!looks.isEmpty() && looks.getFirst().revision() < revision) {
@@ -39,7 +39,7 @@ final class RevisionTimestamps {
         return latest.map(Look::at);
     }
 
-    /// The cluster's revisions begin anew.
+    /// Discards all entries, for use when the lineage changes.
     synchronized void clear() {
         looks.clear();
     }

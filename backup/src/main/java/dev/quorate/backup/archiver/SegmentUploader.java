@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
-/// Brings spooled segments into the store, in their order, for as long as it takes.
+/// Uploads spooled segments in order, retrying indefinitely.
 final class SegmentUploader {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentUploader.class);
     private static final Duration POLL = Duration.ofSeconds(1);
@@ -32,7 +32,7 @@ final class SegmentUploader {
         this.progress = progress;
     }
 
-    /// Works until interrupted.
+    /// Runs until interrupted.
     void run() throws InterruptedException {
         var backoff = BACKOFF_LEAST;
         while (true) {
@@ -45,9 +45,9 @@ final class SegmentUploader {
         }
     }
 
-    /// Publishes the next one, when there is one in time.
+    /// Uploads the next segment if one is available within `wait`.
     ///
-    /// @return whether there is nothing to be tried again
+    /// @return false if the upload must be retried
     boolean next(Duration wait) throws InterruptedException {
         var next = spool.first(wait);
         return next.isEmpty() || publish(next.get());
@@ -58,18 +58,21 @@ final class SegmentUploader {
             store(next);
             return true;
         } catch (OperatorException | IOException away) {
-            LOG.atDebug().addKeyValue("segment", next.name()).setCause(away).log("not published");
+            LOG.atDebug()
+                    .addKeyValue("segment", next.name())
+                    .setCause(away)
+                    .log("segment upload failed");
             progress.refused(String.valueOf(away.getMessage()));
             if (away instanceof OperatorException refused
                     && refused.code() == ErrorCode.SPOOL_DAMAGED) {
-                // The next archiver goes on from what is whole.
+                // Stop the archiver. The next run resumes from the intact segments.
                 progress.fail(refused);
             }
             return false;
         }
     }
 
-    /// For one who deals with trouble himself.
+    /// Uploads a segment and leaves error handling to the caller.
     void store(LocalSegment next) throws IOException, InterruptedException {
         gate.pass();
         log.publish(next);
@@ -77,7 +80,7 @@ final class SegmentUploader {
         try {
             spool.published(next);
         } catch (IOException full) {
-            // The segment itself may take the room that the record needs.
+            // The disk may be full. Deleting the segment frees space for the watermark.
             spool.remove(next);
             spool.published(next);
         }

@@ -26,8 +26,8 @@ import java.util.Optional;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// Sealed segments on this machine that the store does not have yet, in their order. They survive a
-/// crash: what is left is found again and published before anything newer.
+/// Queues finalized segments on the local disk until they are uploaded. Segments survive a crash
+/// and are then uploaded before any newer ones.
 final class Spool {
     private static final Logger LOG = LoggerFactory.getLogger(Spool.class);
     private static final String PARTIAL = ".partial";
@@ -41,13 +41,13 @@ final class Spool {
     private final Map<LocalSegment, List<LocalSegment>> parts = new HashMap<>();
     private long bytes;
 
-    /// @param store identity of the one that they go to
+    /// @param store the identity of the destination store
     Spool(Path directory, String store) {
         this.directory = directory;
         this.store = store;
     }
 
-    /// Where the segments of a lineage are sealed.
+    /// Returns the directory for the segments of a lineage.
     Path of(LineageId lineage) throws IOException {
         return DurableFiles.directory(directory.resolve(lineage.text()));
     }
@@ -56,9 +56,9 @@ final class Spool {
         return DurableFiles.directory(directory).resolve("tail");
     }
 
-    /// Finds what an earlier archiver left, and removes what it left half-written.
+    /// Finds the segments that a previous run left behind and deletes partial files.
     ///
-    /// @return what is whole, by lineage and revision
+    /// @return the intact segments, sorted by lineage and revision
     List<LocalSegment> leftovers(VerifyingKey trusted) throws IOException {
         var found = new ArrayList<LocalSegment>();
         try (var lineages = Files.newDirectoryStream(DurableFiles.directory(directory))) {
@@ -90,13 +90,14 @@ final class Spool {
                     file, new LineageId(lineage.getFileName().toString()), trusted);
         } catch (SegmentException unusable) {
             LOG.atWarn().addKeyValue("file", file).log("spooled segment {}", unusable.getMessage());
-            // The cluster is asked for its changes again; a newer Quorate may still read them here.
+            // The changes are fetched from the cluster again. A file in a newer format is left for
+            // a newer Quorate version.
             if (unusable.kind() != Kind.TOO_NEW) {
                 Files.delete(file);
             }
             return Optional.empty();
         } catch (IOException unread) {
-            // One bad block must not keep all others from the store.
+            // One bad disk block must not block the upload of the other segments.
             LOG.atWarn()
                     .addKeyValue("file", file)
                     .log("spooled segment cannot be read: {}", unread.getMessage());
@@ -104,9 +105,8 @@ final class Spool {
         }
     }
 
-    /// Keeps one back that does not follow what is in the store, since what lay between is lost:
-    /// published now, it would hide from the next archiver that something is missing. It is deleted
-    /// when the archive has come past it.
+    /// Withholds a segment whose predecessor is lost. Uploading it now would hide the missing
+    /// revisions from the next run. It is deleted once the archive has passed it.
     void setAside(LocalSegment sealed) {
         lock.lock();
         try {
@@ -116,7 +116,7 @@ final class Spool {
         }
     }
 
-    /// The archive will not come past them: they are all that there is of their revisions.
+    /// Queues the withheld segments, for use when their revisions cannot be fetched again.
     void addSetAside() {
         lock.lock();
         try {
@@ -138,7 +138,7 @@ final class Spool {
         }
     }
 
-    /// One that holds all that some others hold.
+    /// Queues a merged segment and records its parts.
     void addMerged(LocalSegment merged, List<LocalSegment> of) {
         lock.lock();
         try {
@@ -149,8 +149,8 @@ final class Spool {
         }
     }
 
-    /// Merged segments take the place of their parts where the store has none of these, and none is
-    /// on its way there.
+    /// Drops the parts of each merged segment, provided that none of them is uploaded or being
+    /// uploaded.
     void dropParts() throws IOException {
         lock.lock();
         try {
@@ -167,7 +167,7 @@ final class Spool {
         }
     }
 
-    /// The one that is to be published next, when there is one in time.
+    /// Returns the next segment to upload, waiting up to `wait` for one.
     Optional<LocalSegment> first(Duration wait) throws InterruptedException {
         long left = wait.toNanos();
         lock.lockInterruptibly();
@@ -181,13 +181,13 @@ final class Spool {
         }
     }
 
-    /// The store has given it back.
+    /// Advances the watermark after a segment passed the read-back check.
     void published(LocalSegment next) throws IOException {
         ArchiveWatermark.add(directory, store, next);
     }
 
-    /// How far the archive of a lineage had come in another store, when that was the last one to
-    /// get anything from here; else 0.
+    /// Returns the last uploaded revision of a lineage if the last upload went to another store,
+    /// otherwise 0.
     long storedElsewhere(LineageId lineage) throws IOException {
         return ArchiveWatermark.read(directory)
                 .filter(mark -> mark.lineage().equals(lineage.text()) && !mark.isOf(store))
@@ -195,7 +195,7 @@ final class Spool {
                 .orElse(0L);
     }
 
-    /// The store has it.
+    /// Deletes an uploaded segment and the withheld segments that it supersedes.
     void remove(LocalSegment published) throws IOException {
         lock.lock();
         try {
@@ -219,9 +219,9 @@ final class Spool {
         changed.signalAll();
     }
 
-    /// Waits until no more than so many bytes wait.
+    /// Waits until the spool holds at most `most` bytes.
     ///
-    /// @return whether that came about in time
+    /// @return false on timeout
     boolean awaitBelow(long most, Duration wait) throws InterruptedException {
         long left = wait.toNanos();
         lock.lockInterruptibly();

@@ -15,8 +15,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 
-/// Segments that an archiver could not store before it ended. To bring them into the store takes no
-/// member: the cluster may be lost by now, and they are the last that is known of it.
+/// Uploads the segments that an archiver left in the spool when it exited. This needs no running
+/// member, because the cluster may be lost and these segments hold its last known changes.
 public final class SpoolBacklog {
     private final Spool spool;
     private final SegmentUploader publication;
@@ -26,13 +26,12 @@ public final class SpoolBacklog {
         this.publication = publication;
     }
 
-    /// Looks what there is. Not while an archiver of the cluster runs.
+    /// Scans the spool. Must not be called while an archiver runs for the cluster.
     ///
-    /// @param store stays the caller's to close
-    /// @param address where it is
-    /// @param gate is passed before each object that is put into the store, and may throw
-    /// @throws dev.quorate.OperatorException when the store does not answer, or the cluster's
-    ///   folder in it is another's
+    /// @param store closed by the caller
+    /// @param gate called before each write to the store; may throw
+    /// @throws dev.quorate.OperatorException if the store is unreachable or the repository belongs
+    ///   to another cluster
     public static SpoolBacklog of(
             Cluster cluster, BackupStore store, StoreAddress address, Gate gate, Instant now)
             throws IOException, InterruptedException {
@@ -66,9 +65,9 @@ public final class SpoolBacklog {
                 spool, new SegmentUploader(spool, log, gate, new ArchiverProgress(spool)));
     }
 
-    /// Brings the next one into the store.
+    /// Uploads the next segment.
     ///
-    /// @return whether there was one
+    /// @return false if none was left
     public boolean next() throws IOException, InterruptedException {
         var next = spool.first(Duration.ZERO);
         if (next.isPresent()) {

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// Sealed segments that an earlier archiver has left in the spool: they go into the store first.
+/// Queues the segments that a previous run left in the spool, so that they are uploaded first.
 final class SpoolRecovery {
     private final Spool spool;
     private final VerifyingKey trusted;
@@ -32,9 +32,9 @@ final class SpoolRecovery {
         this.trusted = trusted;
     }
 
-    /// @param newest of this lineage in the store
-    /// @param key of its chain
-    /// @return the last one that leads on from there without a hole; empty when none does
+    /// @param newest the newest stored segment of the lineage
+    /// @param key the chain key of the lineage
+    /// @return the last spooled segment that continues the archive, or empty if none does
     Optional<Segment> take(LineageId lineage, Optional<Segment> newest, ChainKey key)
             throws IOException {
         long inStore = newest.map(Segment::last).orElse(0L);
@@ -43,7 +43,7 @@ final class SpoolRecovery {
             var left = new ArrayList<>(spool.leftovers(trusted));
             var changed = new ArrayList<LocalSegment>();
             while (!left.isEmpty() && ending.isEmpty()) {
-                // Whoever publishes it deletes the file.
+                // Read the file before it is queued, because the uploader deletes it.
                 ending = read(left.getLast());
                 if (ending.isEmpty()) {
                     changed.add(left.removeLast());
@@ -51,10 +51,11 @@ final class SpoolRecovery {
             }
             for (var sealed : left) {
                 if (!sealed.lineage().equals(lineage) || sealed.last() <= inStore) {
-                    // Another manager may have brought the store farther, and not have these.
+                    // Another manager may have advanced the store without having these revisions.
                     spool.add(sealed);
                 } else if (startsChain(sealed, key)) {
-                    // What is missing before it has a name, and is not asked of the cluster again.
+                    // The revisions before a new chain are a recorded gap and are not fetched
+                    // again.
                     spool.addSetAside();
                     add(sealed);
                 } else if (follows(sealed)) {
@@ -64,7 +65,7 @@ final class SpoolRecovery {
                     aside.add(sealed);
                 }
             }
-            // Kept for what is good in them, until the cluster has given their changes again.
+            // Keep corrupt segments for their intact part until the changes are fetched again.
             changed.forEach(spool::setAside);
             taken = true;
         }
@@ -72,8 +73,8 @@ final class SpoolRecovery {
                 segment -> segment.lineage().equals(lineage) && segment.last() > inStore);
     }
 
-    /// H of the revision before the last of one that was taken, by which a member shows that it
-    /// still has the same history.
+    /// Returns H(last - 1) of a queued segment, which is needed to check that a member still has
+    /// the same history.
     Optional<ChainHash> beforeLast(Segment taken) {
         return ending.filter(known -> known.segment().equals(taken))
                 .map(Ending::beforeLast)
@@ -82,7 +83,7 @@ final class SpoolRecovery {
 
     private record Ending(Segment segment, ChainHash beforeLast) {}
 
-    /// @return empty when the disk had changed it before it was sealed
+    /// @return empty if the changes were corrupted on disk before the segment was finalized
     private Optional<Ending> read(LocalSegment sealed) throws IOException {
         try {
             var file = SegmentFile.open(sealed.file(), sealed.lineage(), sealed.name(), trusted);
@@ -92,7 +93,7 @@ final class SpoolRecovery {
         }
     }
 
-    /// How far those lead that follow nothing in the store; 0 where there are none.
+    /// Returns the last revision of the withheld segments, or 0 if there are none.
     long asideUpTo(LineageId lineage) {
         return aside.stream()
                 .filter(sealed -> sealed.lineage().equals(lineage))
@@ -101,13 +102,12 @@ final class SpoolRecovery {
                 .orElse(0);
     }
 
-    /// What the first of them follows, where only the store that was used before has it: nobody is
-    /// to look for it in this one. It is no more than one revision, to explain nothing else that is
-    /// missing.
+    /// Returns a gap for the revision before the first spooled segment, if only the previous store
+    /// has it. The gap covers a single revision, so that it cannot hide other losses.
     ///
-    /// @param lineage of which this store has no segment
-    /// @param key of its chain
-    /// @param snapshots the revisions of those that this store has of it
+    /// @param lineage a lineage that has no segments in this store
+    /// @param key the chain key of the lineage
+    /// @param snapshots the revisions of the lineage's snapshots in this store
     Optional<Gap> elsewhere(LineageId lineage, ChainKey key, Set<Long> snapshots, Instant now)
             throws IOException {
         long stored = spool.storedElsewhere(lineage);

@@ -1,5 +1,6 @@
 package dev.quorate.backup.archiver;
 
+import dev.quorate.Text;
 import dev.quorate.backup.archiver.WatchOutcome.Compacted;
 import dev.quorate.backup.archiver.WatchOutcome.Hole;
 import dev.quorate.backup.archiver.WatchOutcome.Lost;
@@ -26,21 +27,21 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/// Takes what a watch says into the tail of the log, in whole revisions without a hole, and seals
-/// segments on the way.
+/// Appends watch events to the active segment as complete, contiguous revisions, and finalizes
+/// segments when they are due.
 final class WatchConsumer {
     private static final Duration TICK = Duration.ofMillis(200);
 
-    /// A cluster that goes on while its watch says nothing: the watch is dead, or etcd reads its
-    /// history for it, which on a busy machine takes long and would begin anew with another watch.
-    /// So patience grows until something is heard.
+    /// The initial timeout for a silent watch while the cluster advances. The watch may be dead, or
+    /// etcd may still be reading its history, which is slow on a busy machine and restarts with
+    /// each new watch. The timeout therefore doubles until a message arrives.
     private static final Duration SILENCE_LEAST = Duration.ofSeconds(60);
 
     private static final Duration SILENCE_MOST = Duration.ofMinutes(16);
 
     private static final Duration LEASE_WAIT = Duration.ofSeconds(1);
 
-    /// Segments that reach this size together before there are many of them are long enough.
+    /// The size at which segments are merged early, or left unmerged if there are only a few.
     private static final long MERGED_BYTES_MAX = 64L << 20;
 
     private static final int MERGED_LEAST = 8;
@@ -64,8 +65,8 @@ final class WatchConsumer {
     private long heardNanos;
     private Duration silenceMax = SILENCE_LEAST;
 
-    /// @param gate is passed before anything is deleted
-    /// @param earliest a time before which none of the changes to come was made
+    /// @param gate called before any deletion
+    /// @param earliest a lower bound for the commit time of all later changes
     WatchConsumer(
             ActiveSegment tail,
             Spool spool,
@@ -89,10 +90,11 @@ final class WatchConsumer {
         this.earliest = earliest;
     }
 
-    /// Follows until something ends it. What was received of a revision that is not whole is taken
-    /// back.
+    /// Consumes the stream until it ends or must be abandoned. A partially received revision is
+    /// discarded.
     ///
-    /// @param stream that begins after the tail's last revision, or with it when it is checked
+    /// @param stream starts after the last archived revision, or at that revision if `lastRevision`
+    ///   is present
     WatchOutcome follow(WatchStream stream, Optional<RevisionCheck> lastRevision)
             throws IOException, InterruptedException {
         check = lastRevision;
@@ -126,7 +128,8 @@ final class WatchConsumer {
         var ended = message.isPresent() ? take(message.get()) : silence();
         if (ended.isEmpty()) {
             sealWhenOld();
-            // A single revision that is larger than the limit would be fetched for ever.
+            // Pause only if the spool is not empty, or a revision larger than the limit would be
+            // fetched forever.
             if (spool.bytes() > 0 && spool.bytes() + tail.bytes() > settings.spoolBytesMax()) {
                 return Optional.of(new SpoolFull());
             }
@@ -134,8 +137,8 @@ final class WatchConsumer {
         return ended;
     }
 
-    /// A member whose disk hangs keeps its connections, and tells neither changes nor that there
-    /// are any.
+    /// Detects a stalled watch. A member with a hung disk keeps its connections open but reports
+    /// neither events nor a new revision.
     private Optional<WatchOutcome> silence() {
         long now = System.nanoTime();
         var goesOn = progress.clusterRevision() > tail.revision();
@@ -147,10 +150,12 @@ final class WatchConsumer {
         silenceMax = SegmentUploader.min(silenceMax.multipliedBy(2), SILENCE_MOST);
         return Optional.of(
                 new Lost(
-                        "its watch has said nothing for %d s, and %s"
+                        "the watch has been silent for %s, and %s"
                                 .formatted(
-                                        waited.toSeconds(),
-                                        goesOn ? "the cluster goes on" : "it answers nothing")));
+                                        Text.duration(waited),
+                                        goesOn
+                                                ? "the cluster revision is advancing"
+                                                : "the member is not responding")));
     }
 
     private Optional<WatchOutcome> take(Message message) throws IOException, InterruptedException {
@@ -163,7 +168,7 @@ final class WatchConsumer {
                     Optional.of(
                             compactRevision > 0
                                     ? new Compacted(compactRevision)
-                                    : new Lost("it ended the watch: " + reason));
+                                    : new Lost("the member canceled the watch: " + reason));
         };
     }
 
@@ -189,7 +194,8 @@ final class WatchConsumer {
             leases.saw(change.lease());
             openEvents++;
         }
-        // In a fragment the last revision may go on; after the last of them, all are whole.
+        // A revision can continue in the next fragment. All revisions are complete after the last
+        // fragment.
         if (!fragment) {
             endRevision(now);
             if (!sameAsArchived()) {
@@ -199,7 +205,8 @@ final class WatchConsumer {
         return Optional.empty();
     }
 
-    /// A change that is archived already: of the last revision, which is compared, or a duplicate.
+    /// Handles an event that is already archived: compares it if it belongs to the last revision,
+    /// otherwise ignores it.
     private void compare(Change change) {
         if (check.isPresent() && change.revision() == tail.revision()) {
             check.get().event(change.deletion(), change.keyValue());
@@ -215,8 +222,7 @@ final class WatchConsumer {
 
     private RolledBack another() {
         return new RolledBack(
-                "revision %d of the cluster is not the one that is archived"
-                        .formatted(tail.revision()));
+                "revision %d in the cluster differs from the archive".formatted(tail.revision()));
     }
 
     private void endRevision(Instant now) throws IOException, InterruptedException {
@@ -235,8 +241,8 @@ final class WatchConsumer {
         }
     }
 
-    /// Also to be called while nobody is followed: the last changes before a cluster is lost are
-    /// those that are missed.
+    /// Finalizes the segment if the flush interval has passed. Call it while disconnected too,
+    /// because the last changes before a cluster is lost matter most.
     void sealWhenOld() throws IOException, InterruptedException {
         if (!tail.empty()
                 && tail.openRevision() == 0
@@ -245,7 +251,7 @@ final class WatchConsumer {
         }
     }
 
-    /// Seals what there is, if there is anything.
+    /// Finalizes the active segment unless it is empty.
     void seal() throws IOException, InterruptedException {
         if (tail.empty()) {
             return;

@@ -1,25 +1,25 @@
 package dev.quorate.backup.archiver;
 
-/// Why a watch is followed no longer.
+/// The reason why the archiver stopped consuming a watch.
 sealed interface WatchOutcome {
-    /// Somebody asked for it.
+    /// A stop was requested.
     record Stopped() implements WatchOutcome {}
 
-    /// The member or the way to it; another may do.
+    /// The member or the connection failed. Another member may work.
     record Lost(String reason) implements WatchOutcome {}
 
-    /// The changes that come next were compacted away.
+    /// The next revisions were compacted.
     record Compacted(long compactRevision) implements WatchOutcome {}
 
-    /// So many revisions that a new snapshot costs the cluster less.
+    /// The lag is so large that a new snapshot costs the cluster less than catching up.
     record TooFarBehind(long clusterRevision) implements WatchOutcome {}
 
-    /// etcd left revisions out.
+    /// The watch skipped revisions.
     record Hole(long expected, long found) implements WatchOutcome {}
 
-    /// The cluster has another history than the one that is archived.
+    /// The cluster's history differs from the archive.
     record RolledBack(String how) implements WatchOutcome {}
 
-    /// This machine keeps no more for a store that is away.
+    /// The spool reached its size limit because uploads are not keeping up.
     record SpoolFull() implements WatchOutcome {}
 }

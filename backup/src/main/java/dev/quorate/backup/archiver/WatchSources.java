@@ -5,9 +5,9 @@ import dev.quorate.manager.etcd.Endpoint;
 import java.io.IOException;
 import java.util.List;
 
-/// Members that a watch can follow.
+/// Provides the members that the archiver can watch.
 @FunctionalInterface
 public interface WatchSources {
-    /// Those that serve now, followers before the leader; may be empty.
+    /// Returns the healthy members, followers first. The list may be empty.
     List<Endpoint> inOrder() throws IOException, InterruptedException;
 }

@@ -1,4 +1,4 @@
-/// Follows etcd's watch stream and uploads every change as segments.
+/// Watches etcd and uploads every change to the backup store as archive segments.
 @NullMarked
 package dev.quorate.backup.archiver;
 

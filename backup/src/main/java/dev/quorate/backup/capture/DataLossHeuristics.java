@@ -16,15 +16,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// Why a snapshot may be of a cluster that lost its data: such a one is kept, and never displaces
-/// those from before.
+/// Detects signs that a snapshot comes from a cluster that lost data. A suspect snapshot is stored,
+/// but never displaces earlier backups.
 public final class DataLossHeuristics {
-    /// Keys that were missed are missed by then. What a cluster has had for so long is what it has.
+    /// After this long, a lower key count is accepted as normal, because a real loss would have
+    /// been noticed.
     private static final Duration DOUBTED = Duration.ofDays(7);
 
     private DataLossHeuristics() {}
 
-    /// What the file of a snapshot says of the cluster.
+    /// The statistics of a snapshot file.
     public record Figures(Instant takenAt, long revision, long keys) {
         static Figures of(Manifest manifest) {
             return new Figures(manifest.takenAt(), manifest.revision(), manifest.keys());
@@ -36,9 +37,8 @@ public final class DataLossHeuristics {
     }
 
     /// @param earlier all backups of the same lineage
-    /// @param archived the last revision of that lineage that was archived before the snapshot was
-    ///   begun, 0 for none
-    /// @param trusted whose backups count
+    /// @param archived the last revision of the lineage archived before the snapshot started, or 0
+    /// @param trusted the key that must have signed an earlier backup
     static List<String> of(
             Figures taken,
             Collection<Backup> earlier,
@@ -48,7 +48,7 @@ public final class DataLossHeuristics {
         var suspicions = new ArrayList<String>();
         if (taken.revision() < archived) {
             suspicions.add(
-                    "the revision fell from %d, which is archived, to %d"
+                    "the revision dropped from %d (archived) to %d"
                             .formatted(archived, taken.revision()));
         }
         newest(earlier, trusted)
@@ -56,30 +56,29 @@ public final class DataLossHeuristics {
                     var then = Figures.of(before);
                     if (taken.revision() < then.revision()) {
                         suspicions.add(
-                                "the revision fell from %d (%s) to %d"
+                                "the revision dropped from %d (backup %s) to %d"
                                         .formatted(then.revision(), before.id(), taken.revision()));
                     }
                     if (taken.lostHalfOf(then) && !lasting(taken, then, earlier, trusted)) {
                         suspicions.add(
-                                "more than half of the keys are gone: %d, and %d in %s"
+                                "the key count dropped by more than half: %d now, %d in backup %s"
                                         .formatted(taken.keys(), then.keys(), before.id()));
                     }
                 });
         var corrupt = corrupt(view);
         if (corrupt.contains(MemberId.NONE)) {
-            suspicions.add("etcd has raised the alarm CORRUPT, and does not tell for which member");
+            suspicions.add("etcd raised a CORRUPT alarm without naming a member");
         }
         view.members().stream()
                 .map(MemberView::member)
                 .filter(member -> corrupt.contains(member.id()))
                 .forEach(member ->
-                        suspicions.add(
-                                "etcd has raised the alarm CORRUPT for member " + member.label()));
+                        suspicions.add("etcd raised a CORRUPT alarm for member " + member.label()));
         return suspicions;
     }
 
-    /// The members whose data is damaged by etcd's own check; [MemberId#NONE] among them where it
-    /// cannot tell whose.
+    /// Returns the members with a CORRUPT alarm. Includes [MemberId#NONE] if etcd could not
+    /// identify the member.
     static Set<MemberId> corrupt(ClusterView view) {
         return view.alarms().getOrDefault("CORRUPT", Set.of());
     }
@@ -91,7 +90,7 @@ public final class DataLossHeuristics {
                 .map(Backup::manifest);
     }
 
-    /// Whether a snapshot from long ago had lost as much already.
+    /// Returns whether a snapshot older than [#DOUBTED] already showed the same drop.
     private static boolean lasting(
             Figures taken, Figures then, Collection<Backup> earlier, VerifyingKey trusted) {
         return earlier.stream()

@@ -47,11 +47,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// One backup, from choosing a member to the manifest in the store. Killed anywhere, it leaves no
-/// backup or a whole one, and running it again cleans up.
+/// Takes one backup, from selecting a member to uploading the manifest. If the process is killed,
+/// the backup is either complete or absent, and the next run cleans up.
 public final class SnapshotBackup {
-    /// A healthy cluster answers at once; on a busy machine a member may need its time, and nobody
-    /// is helped by a backup that was not taken.
+    /// Generous, because a member on a busy machine can be slow, and a late backup is better than
+    /// none.
     private static final Duration OBSERVE_DEADLINE = Duration.ofSeconds(10);
 
     private final Cluster cluster;
@@ -73,20 +73,20 @@ public final class SnapshotBackup {
         this.listener = listener;
     }
 
-    /// What came of it.
+    /// The result of a backup.
     ///
-    /// @param proof of what members of the cluster said; empty when none could tell
-    /// @param warnings what a person should know although there is a backup
-    /// @param damaged of the first member whose snapshot was not sound, so that another was asked;
-    ///   empty when there was none
+    /// @param proof the HashKV verification; empty if no member confirmed the snapshot
+    /// @param warnings problems that did not prevent the backup
+    /// @param damaged the error for the first member whose snapshot was corrupt, if another member
+    ///   had to be used
     public record Captured(
             Manifest manifest,
             Optional<VerificationRecord> proof,
             List<String> warnings,
             Optional<OperatorException> damaged) {}
 
-    /// @param hold of the role `BACKUP`
-    /// @param store the store's address, for the record of the last backup
+    /// @param hold the lock of the role `BACKUP`
+    /// @param store the store address, for the record of the latest backup
     public Captured run(HeldLock hold, StoreAddress store)
             throws IOException, InterruptedException {
         var begun = clock.instant();
@@ -104,7 +104,7 @@ public final class SnapshotBackup {
                 backups.lineages(signer.verifyingKey())
                         .current(LineageId.of(membership.clusterId(), record.incarnation()));
         var scratch = ScratchDirectory.at(cluster.state().scratch());
-        // The archive goes on while a snapshot is taken.
+        // Read this first, because the archive keeps advancing during the snapshot.
         var newest = backups.log(signer.verifyingKey()).newest(lineage);
         long archived =
                 Math.max(archivedFromHere(lineage), newest.map(LogCatalog.Entry::last).orElse(0L));
@@ -121,7 +121,7 @@ public final class SnapshotBackup {
         var warnings = new ArrayList<String>();
         strange.ifPresent(card ->
                 warnings.add(
-                        "%s was not this cluster's, and was written anew: %s"
+                        "%s was not written by this cluster and has been replaced: %s"
                                 .formatted(card.object(), card.reason())));
         if (recovery.any()) {
             hold.check();
@@ -165,7 +165,7 @@ public final class SnapshotBackup {
         }
     }
 
-    /// What a snapshot is taken for.
+    /// The cluster identity, keys and lock that an upload needs.
     private record Purpose(
             String clusterUid,
             LineageId lineage,
@@ -227,7 +227,7 @@ public final class SnapshotBackup {
                 .orElse(0);
     }
 
-    /// What the store shows may be less than this manager has archived.
+    /// Returns the locally recorded archive revision, which can be higher than the store shows.
     private long archivedFromHere(LineageId lineage) throws IOException {
         return ArchiveWatermark.read(cluster.state())
                 .filter(mark -> mark.lineage().equals(lineage.text()))
@@ -289,7 +289,7 @@ public final class SnapshotBackup {
                             Base64.getMimeEncoder(64, new byte[] {'\n'})
                                     .encodeToString(certificate.getEncoded()));
         } catch (CertificateEncodingException e) {
-            throw new IllegalStateException("a certificate without its encoding", e);
+            throw new IllegalStateException("cannot encode the CA certificate", e);
         }
     }
 }

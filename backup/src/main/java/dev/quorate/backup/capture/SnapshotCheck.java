@@ -19,8 +19,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Whether a snapshot is sound, whether the members have what it has, and whether it may be of a
-/// cluster that lost its data.
+/// Checks the structure of a new snapshot, compares its HashKV with the members, and detects signs
+/// of data loss.
 final class SnapshotCheck implements Check {
     private final SnapshotDownload download;
     private final Downloaded snapshot;
@@ -39,12 +39,12 @@ final class SnapshotCheck implements Check {
         this.known = known;
     }
 
-    /// What was known before the snapshot was begun.
+    /// The state that was known before the snapshot started.
     ///
     /// @param earlier all backups of the same lineage
-    /// @param archived the last revision of that lineage that was archived, 0 for none
-    /// @param end the same revision, and what it is in the store, as far as that can be read
-    /// @param trusted whose backups count
+    /// @param archived the last archived revision of the lineage, or 0
+    /// @param end the chain position of the newest stored segment, if readable
+    /// @param trusted the key that must have signed an earlier backup
     record Known(
             List<Backup> earlier,
             long archived,
@@ -52,7 +52,8 @@ final class SnapshotCheck implements Check {
             VerifyingKey trusted,
             ClusterView view) {}
 
-    /// What members said, once this has run; empty when none could tell.
+    /// Returns the HashKV evidence after the check has run, or empty if no member confirmed the
+    /// snapshot.
     Optional<Sampled> proof() {
         return proof;
     }
@@ -83,7 +84,7 @@ final class SnapshotCheck implements Check {
         try (var file = SnapshotFile.open(snapshot.file())) {
             return end.contradictedBy(file, report)
                     ? Optional.of(
-                            "revision %d in it is not the one that is archived: the cluster was set back"
+                            "revision %d in the snapshot differs from the archive: the cluster was rolled back"
                                     .formatted(end.last().revision()))
                     : Optional.empty();
         }

@@ -34,7 +34,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-/// Streams a snapshot into a file, from the first member that gives a sound one.
+/// Streams a snapshot to a file, trying members in order until one provides an intact snapshot.
 final class SnapshotDownload {
     private static final Duration CALL_DEADLINE = Duration.ofSeconds(10);
     private static final Duration IDLE_DEADLINE = Duration.ofSeconds(30);
@@ -54,12 +54,13 @@ final class SnapshotDownload {
         this.listener = listener;
     }
 
-    /// A snapshot that arrived, and that nobody has checked.
+    /// A downloaded snapshot that is not verified yet.
     ///
-    /// @param etcdVersion of the member
-    /// @param takenAt directly after the barrier, to the millisecond
-    /// @param revision that it seems to hold
-    /// @param members all candidates, those last that were passed over: their data may be damaged
+    /// @param etcdVersion the version of the source member
+    /// @param takenAt the time just after the linearizable read, truncated to milliseconds
+    /// @param revision the snapshot's revision, not yet verified
+    /// @param members all candidates; those that failed come last, because their data may be
+    ///   corrupt
     record Downloaded(
             Path file,
             Source source,
@@ -68,25 +69,25 @@ final class SnapshotDownload {
             long revision,
             List<MemberView> members) {}
 
-    /// What becomes of a snapshot.
+    /// Processes a downloaded snapshot.
     @FunctionalInterface
     interface Use<T> {
-        /// @throws OperatorException of [#verify], for another member to be asked
+        /// @throws OperatorException from [#verify], which makes the download try the next member
         T of(Downloaded snapshot) throws IOException, InterruptedException;
     }
 
-    /// Why members were passed over.
+    /// Returns the reasons why members were skipped.
     List<String> warnings() {
         return List.copyOf(warnings);
     }
 
-    /// Of the first member whose snapshot was not sound; empty when there was none.
+    /// Returns the error for the first member whose snapshot was corrupt, if any.
     Optional<OperatorException> damaged() {
         return damaged;
     }
 
-    /// @param candidates at least one, the best first
-    /// @param file is made; after a failure it may be there
+    /// @param candidates at least one member, in order of preference
+    /// @param file created by this method; may be left behind after a failure
     <T> T to(Path file, List<MemberView> candidates, Use<T> use)
             throws IOException, InterruptedException {
         var members = new ArrayList<>(candidates);
@@ -98,17 +99,21 @@ final class SnapshotDownload {
                     throw AccessDenied.of(
                             cluster,
                             String.valueOf(failed.getMessage()),
-                            "No backup was taken; older ones are as they were.");
+                            "No backup was taken. Existing backups are unchanged.");
                 }
                 warnings.add(
-                        "%s gave no snapshot: %s"
+                        "cannot get a snapshot from %s: %s"
                                 .formatted(candidate.member().label(), failed.getMessage()));
             } catch (OperatorException unsound) {
                 if (unsound.code() != ErrorCode.SNAPSHOT_CORRUPT) {
                     throw unsound;
                 }
                 damaged = damaged.or(() -> Optional.of(unsound));
-                warnings.add("%s; %s".formatted(unsound.problem(), unsound.remedy()));
+                warnings.add(
+                        "%s; if this happens again, run: %s"
+                                .formatted(
+                                        unsound.problem(),
+                                        replaceCommand(candidate.member().label())));
             }
             Files.deleteIfExists(file);
             Collections.rotate(members, -1);
@@ -118,17 +123,17 @@ final class SnapshotDownload {
                         Failure.FAILED,
                         ErrorCode.NO_SNAPSHOT,
                         String.join("; ", warnings),
-                        "No backup was taken; older ones are as they were.",
-                        "quorate cluster status -c %s shows the members; then run the same command again"
+                        "No backup was taken. Existing backups are unchanged.",
+                        "quorate cluster status -c %s  # check the members\nrepeat the command"
                                 .formatted(cluster)));
     }
 
-    /// @param members all that could be asked
+    /// @param members all candidates
     private Downloaded from(MemberView member, Path file, List<MemberView> members)
             throws EtcdException, IOException, InterruptedException {
         var endpoint = Observer.endpoint(member.host().orElseThrow().host());
-        // After a linearizable read a member has all that was acknowledged before; what it has
-        // applied then is the least that the snapshot must hold.
+        // After a linearizable read, the member has applied all acknowledged writes. The snapshot
+        // must contain at least the member's revision at that point.
         etcd.members(endpoint, true, CALL_DEADLINE);
         var probe = etcd.probe(endpoint, CALL_DEADLINE);
         var status =
@@ -161,8 +166,8 @@ final class SnapshotDownload {
         }
     }
 
-    /// A stream that ended early, a page that was damaged in the member, a member that was behind:
-    /// none of them may become a backup.
+    /// Rejects a snapshot that is truncated, contains a corrupt page, or is older than the member's
+    /// revision before the download.
     SnapshotReport verify(Downloaded downloaded) throws IOException, InterruptedException {
         var source = downloaded.source();
         try (var snapshot = SnapshotFile.open(downloaded.file())) {
@@ -173,7 +178,7 @@ final class SnapshotDownload {
                     if (report.revision() < source.barrierRevision()) {
                         throw unsound(
                                 source,
-                                "its revision is %d, and the member had %d before it was asked"
+                                "its revision is %d, but the member was already at revision %d"
                                         .formatted(report.revision(), source.barrierRevision()));
                     }
                     yield report;
@@ -188,10 +193,14 @@ final class SnapshotDownload {
         return new OperatorException(
                 Failure.MISMATCH,
                 ErrorCode.SNAPSHOT_CORRUPT,
-                "the snapshot that member %s gave is not sound: %s".formatted(source.name(), why),
-                "It was not stored; older backups are as they were.",
-                "run the same command again; if it repeats, that member's data is damaged: quorate"
-                        + " member replace %s -c %s".formatted(source.name(), cluster));
+                "the snapshot from member %s is corrupt: %s".formatted(source.name(), why),
+                "The snapshot was not uploaded. Existing backups are unchanged.",
+                "repeat the command\n%s  # if it fails again, the member's data is corrupt"
+                        .formatted(replaceCommand(source.name())));
+    }
+
+    private String replaceCommand(String member) {
+        return "quorate member replace %s -c %s".formatted(member, cluster);
     }
 
     private static final class Reported extends FilterOutputStream {

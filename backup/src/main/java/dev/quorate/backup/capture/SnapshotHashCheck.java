@@ -20,16 +20,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Holds a snapshot against the living cluster: members are asked for the HashKV of its revision.
-/// It stops writes on a member while it runs, so few are asked, followers first.
+/// Compares a snapshot with the HashKV that members report for its revision. HashKV blocks writes
+/// on a member while it runs, so only a few members are queried, followers first.
 final class SnapshotHashCheck {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotHashCheck.class);
     private static final Duration CALL = Duration.ofSeconds(10);
 
-    /// On a large database it takes seconds.
+    /// HashKV takes seconds on a large database.
     private static final Duration HASH = Duration.ofSeconds(60);
 
-    /// One that is damaged differs from the other.
+    /// Two members are enough to detect that one is corrupt.
     private static final int MEMBERS_MAX = 2;
 
     private final Etcd etcd;
@@ -40,15 +40,15 @@ final class SnapshotHashCheck {
         this.clock = clock;
     }
 
-    /// What came of it.
+    /// The result of the comparison.
     ///
-    /// @param proof empty when no member could tell, one contradicts, or the one that gave the
-    ///   snapshot would vouch alone though there are others
-    /// @param contradictions a sentence for each member that has other data than the file
+    /// @param proof empty if no member answered, any member differs, or only the source member
+    ///   matches although the cluster has others
+    /// @param contradictions a message for each member whose HashKV differs from the snapshot
     record Compared(Optional<Sampled> proof, List<String> contradictions) {}
 
-    /// @param source the member that gave it
-    /// @param members that serve, followers before the leader
+    /// @param source the member that provided the snapshot
+    /// @param members the healthy members, followers first
     Compared compare(SnapshotFile file, long revision, MemberId source, List<Endpoint> members)
             throws IOException, InterruptedException {
         var agreed = new ArrayList<HashKvSample>();
@@ -75,7 +75,7 @@ final class SnapshotHashCheck {
 
     private Optional<HashKvSample> ask(Endpoint member, long revision) throws InterruptedException {
         try {
-            // After it, this member has all that the one had which gave the snapshot.
+            // A linearizable read ensures that this member has applied the snapshot's revision.
             etcd.members(member, true, CALL);
             var sample = etcd.hash(member, revision, HASH);
             return Optional.of(
@@ -86,14 +86,17 @@ final class SnapshotHashCheck {
                             sample.hash(),
                             clock.instant()));
         } catch (EtcdException cannotTell) {
-            // Compacted meanwhile, or away: the snapshot is sound all the same.
-            LOG.atDebug().addKeyValue("member", member).setCause(cannotTell).log("no HashKV");
+            // The revision was compacted or the member is down. The snapshot is still valid.
+            LOG.atDebug()
+                    .addKeyValue("member", member)
+                    .setCause(cannotTell)
+                    .log("HashKV request failed");
             return Optional.empty();
         }
     }
 
     private static String contradiction(HashKvSample mark, Hash expected) {
-        return "member %s has other data at revision %d than the snapshot: HashKV %d, not %d"
+        return "HashKV of member %s at revision %d does not match the snapshot: %d, expected %d"
                 .formatted(
                         mark.member(),
                         mark.revision(),

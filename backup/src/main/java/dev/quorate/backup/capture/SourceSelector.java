@@ -12,15 +12,15 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// From which member a snapshot is taken: streaming costs its member reads and bandwidth, so the
-/// leader comes last, and a learner never, since it serves no linearizable read.
+/// Selects the member to take a snapshot from. Streaming costs disk reads and bandwidth, so the
+/// leader comes last. Learners are excluded because they do not serve linearizable reads.
 public final class SourceSelector {
     private SourceSelector() {}
 
-    /// The healthy voters, followers first, the one closest to the leader at the head. One whose
-    /// data is damaged by etcd's own check serves as if nothing were wrong, and comes last.
+    /// Returns the healthy voters, most up-to-date follower first. Members with a CORRUPT alarm
+    /// appear healthy, but come last.
     ///
-    /// @throws OperatorException when there is none
+    /// @throws OperatorException if the cluster has no quorum or no healthy voter
     public static List<MemberView> order(ClusterView view, String cluster) {
         var healthy = view.voters().stream().filter(MemberView::healthy).toList();
         if (healthy.isEmpty() || !view.quorum().held()) {
@@ -47,10 +47,10 @@ public final class SourceSelector {
                 answered ? Failure.REFUSED : Failure.CLUSTER_UNREACHABLE,
                 answered ? ErrorCode.NO_QUORUM : ErrorCode.CLUSTER_UNREACHABLE,
                 answered
-                        ? "cluster %s has no quorum (%s): what a member has may be stale"
+                        ? "cannot back up cluster %s: it has no quorum (%s), so a member's data may be stale"
                                 .formatted(cluster, view.quorum())
-                        : "no member of cluster %s answers".formatted(cluster),
-                "No backup was taken; older ones are as they were.",
+                        : "cannot back up cluster %s: no member is reachable".formatted(cluster),
+                "No backup was taken. Existing backups are unchanged.",
                 "quorate cluster apply -c " + cluster);
     }
 }

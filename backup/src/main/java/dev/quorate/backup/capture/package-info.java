@@ -1,4 +1,4 @@
-/// Takes a snapshot from a running cluster and brings it into the store.
+/// Takes a snapshot of a running cluster and uploads it to the backup store.
 @NullMarked
 package dev.quorate.backup.capture;
 

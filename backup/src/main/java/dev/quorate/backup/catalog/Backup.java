@@ -11,22 +11,23 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// One backup of the catalogue.
+/// A backup as listed in the catalog.
 ///
-/// @param signing by whom its manifest is signed
-/// @param proofs looks at it by the one who signed it: the newest, the last that found damage, and
-///   those that proved most
-/// @param held whether it must be kept whatever the rules of retention say
-/// @param complete whether its data is in the store, whatever that is worth
+/// @param signing the signature status of the manifest
+/// @param proofs the relevant verification records signed by the manifest's key: the newest overall
+///   and the newest of each level
+/// @param held whether a hold exempts the backup from retention
+/// @param complete whether the data object exists, intact or not
 public record Backup(
         Manifest manifest,
         SignatureStatus signing,
         List<VerificationRecord> proofs,
         boolean held,
         boolean complete) {
-    /// What a look says that was not close enough to take it back.
+    /// The problem reported after a HashKV mismatch, until a later HashKV verification succeeds.
     public static final String CONTRADICTED =
-            "members of the cluster had other data; only a look at --level true can find otherwise";
+            "HashKV did not match the cluster's members; only a successful verification with"
+                    + " --level hashkv clears this";
 
     public Backup {
         proofs = proofs.stream().sorted(Comparator.comparing(VerificationRecord::at)).toList();
@@ -40,7 +41,7 @@ public record Backup(
         this(manifest, signing, proof.stream().toList(), held, true);
     }
 
-    /// The same as its manifest promises it.
+    /// Returns this backup as if its data object existed.
     public Backup promised() {
         return new Backup(manifest, signing, proofs, held, true);
     }
@@ -53,14 +54,14 @@ public record Backup(
         return manifest.lineage();
     }
 
-    /// The newest look.
+    /// Returns the newest verification record.
     public Optional<VerificationRecord> proof() {
         return proofs.isEmpty() ? Optional.empty() : Optional.of(proofs.getLast());
     }
 
-    /// What is proven of it. No backup is published before it is sound. A later look at the same
-    /// bytes proves more of them, or finds them damaged; it takes nothing back when it looks less
-    /// closely. Nothing proves a backup whose data is gone.
+    /// Returns the verification level. Every backup passes `structure` before it is published. A
+    /// later verification can raise the level or find corruption, but a less thorough one does not
+    /// lower it. A backup whose data is missing is `corrupt`.
     public VerificationLevel level() {
         if (!complete
                 || proof().filter(look -> look.level() == VerificationLevel.DAMAGED).isPresent()
@@ -74,8 +75,8 @@ public record Backup(
                 .orElse(VerificationLevel.STRUCTURE);
     }
 
-    /// What members of the living cluster said that had other data. Only a later look that holds it
-    /// against what members said, and finds the same, takes that back.
+    /// Returns the member samples that did not match this backup. Only a later successful HashKV
+    /// verification clears the mismatch.
     public Optional<VerificationEvidence> contradiction() {
         return proofs.stream()
                 .filter(look -> contradictedBy(look) || look.level() == VerificationLevel.HASHKV)
@@ -88,10 +89,10 @@ public record Backup(
         return look.contradicts() && look.evidence().filter(this::trueBefore).isEmpty();
     }
 
-    /// Whether members had the same at the revision of the backup itself, and other data only after
-    /// it: then the changes behind it are wrong, and not the backup.
+    /// Returns whether the HashKV matched at the backup's own revision and differed only later. In
+    /// that case the archived changes are wrong, not the snapshot.
     ///
-    /// @param contradiction what members said that had other data
+    /// @param contradiction the member samples that did not match
     public boolean trueBefore(VerificationEvidence contradiction) {
         return contradiction instanceof VerificationEvidence.Sampled later
                 && later.revision() > manifest.revision()
@@ -103,13 +104,13 @@ public record Backup(
                                         && own.revision() == manifest.revision());
     }
 
-    /// What is known against it; empty when nothing is.
+    /// Returns the known problem with this backup, if any.
     public Optional<String> problem() {
         return proof().flatMap(VerificationRecord::problem)
                 .or(() -> contradiction().map(_ -> CONTRADICTED));
     }
 
-    /// On what its level rests; empty for `stored` and `sound`.
+    /// Returns the evidence for the current level. `checksum` and `structure` have none.
     public Optional<VerificationEvidence> evidence() {
         var level = level();
         return proofs.stream()
@@ -118,9 +119,9 @@ public record Backup(
                 .flatMap(VerificationRecord::evidence);
     }
 
-    /// When it was last proven to a level, or beyond it. A later look that proved less is none.
+    /// Returns when the backup was last verified at the given level or higher.
     ///
-    /// @param proven a level that it has
+    /// @param proven a level that the backup has reached
     public Instant provenAt(VerificationLevel proven) {
         return proofs.stream()
                 .filter(proof -> proof.level().atLeast(proven))
@@ -129,13 +130,13 @@ public record Backup(
                 .orElse(manifest.verifiedAt());
     }
 
-    /// When it was looked at last, whatever that proved.
+    /// Returns when the backup was last checked, regardless of the result.
     public Instant lookedAt() {
         return proof().map(VerificationRecord::at).orElse(manifest.verifiedAt());
     }
 
-    /// Whether it can be chosen without asking anybody: verified, above suspicion, and signed by
-    /// the holder of the key.
+    /// Returns whether the backup may be selected automatically: it is verified, not suspect, and
+    /// signed by the trusted key.
     public boolean choosable(VerifyingKey trusted) {
         return signing.by(trusted) && level().verified() && !manifest.suspect();
     }

@@ -3,6 +3,7 @@ package dev.quorate.backup.catalog;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.certs.VerifyingKey;
@@ -14,11 +15,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// All backups of a cluster, made from the store alone: read it again and it is the same.
+/// Lists all backups of a cluster. It is built from the store alone and needs no local state.
 ///
-/// @param backups by time; those of other signers and of none are among them
-/// @param orphans data without a manifest: of a backup that is under way, or was cut off
-/// @param unreadable objects that are not what they should be, with the reason
+/// @param backups sorted by time, including unsigned backups and those signed by other keys
+/// @param orphans data objects without a manifest, from backups that are in progress or were
+///   interrupted
+/// @param unreadable invalid objects, each with the reason
 public record Catalog(
         String cluster, List<Backup> backups, List<Orphan> orphans, List<Unreadable> unreadable) {
     private static final int CANDIDATES_MAX = 5;
@@ -32,12 +34,12 @@ public record Catalog(
         unreadable = List.copyOf(unreadable);
     }
 
-    /// @param modified when it was written, by the store's clock
+    /// @param modified the modification time that the store reports
     public record Orphan(ObjectKey data, long bytes, Instant modified) {}
 
     public record Unreadable(ObjectKey object, String reason) {}
 
-    /// Of all snapshots of a lineage, whatever is known of them.
+    /// Returns the revisions of all snapshots of a lineage, usable or not.
     public Set<Long> revisions(LineageId lineage) {
         return backups.stream()
                 .filter(backup -> backup.lineage().equals(lineage))
@@ -45,13 +47,12 @@ public record Catalog(
                 .collect(Collectors.toSet());
     }
 
-    /// What it was before data went from under its manifest.
+    /// Returns the catalog as if every manifest still had its data object.
     public Catalog promised() {
         return new Catalog(
                 cluster, backups.stream().map(Backup::promised).toList(), orphans, unreadable);
     }
 
-    /// What it would be without one of them.
     public Catalog without(Backup backup) {
         return new Catalog(
                 cluster,
@@ -60,8 +61,8 @@ public record Catalog(
                 unreadable);
     }
 
-    /// The newest one, whatever is known against it. Somebody else's only counts where there is no
-    /// other: it may say that it was taken in the year 2099.
+    /// Returns the newest backup, usable or not. An untrusted backup is returned only if there is
+    /// no trusted one, because it can claim any time.
     public Optional<Backup> newest(VerifyingKey trusted) {
         return backups.stream()
                 .max(
@@ -69,18 +70,18 @@ public record Catalog(
                                 .thenComparing(Backup::id));
     }
 
-    /// The newest one that may be chosen without asking.
+    /// Returns the newest backup that may be selected automatically.
     public Optional<Backup> latest(VerifyingKey trusted) {
         return backups.stream()
                 .filter(backup -> backup.choosable(trusted))
                 .max(Comparator.comparing(Backup::id));
     }
 
-    /// The backup that a person named.
+    /// Finds a backup by an ID that the operator entered.
     ///
-    /// @param text an id, or the beginning of one that no other begins with
-    /// @param trusted whose backup is meant where another one took the same id
-    /// @throws OperatorException [Failure#NOT_FOUND] when none begins so, [Failure#BAD_INPUT] when
+    /// @param text an ID or a unique ID prefix
+    /// @param trusted the key whose backup is preferred if several have the same ID
+    /// @throws OperatorException [Failure#NOT_FOUND] if no backup matches, [Failure#BAD_INPUT] if
     ///   several do
     public Backup find(String text, Optional<VerifyingKey> trusted) {
         var found =
@@ -106,7 +107,8 @@ public record Catalog(
         return new OperatorException(
                 Failure.NOT_FOUND,
                 ErrorCode.NO_SUCH_BACKUP,
-                "cluster %s has no backup '%s' among %d".formatted(cluster, text, backups.size()),
+                "backup '%s' not found: cluster %s has %s"
+                        .formatted(text, cluster, Text.count(backups.size(), "backup")),
                 "Nothing was changed.",
                 "quorate backup list -c " + cluster);
     }
@@ -120,13 +122,13 @@ public record Catalog(
         return new OperatorException(
                 Failure.BAD_INPUT,
                 ErrorCode.AMBIGUOUS_BACKUP,
-                "'%s' is the beginning of %d backups: %s%s"
+                "backup ID '%s' is ambiguous: it matches %s: %s%s"
                         .formatted(
                                 text,
-                                found.size(),
+                                Text.count(found.size(), "backup"),
                                 some,
                                 found.size() > CANDIDATES_MAX ? ", ..." : ""),
                 "Nothing was changed.",
-                "write more of the id that you mean");
+                "repeat the command with the full backup ID");
     }
 }

@@ -24,7 +24,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Gatherers;
 
-/// Makes a catalogue out of two listings and the manifests that they show.
+/// Builds a [Catalog] by listing snapshots and verification records and reading their documents.
 public final class CatalogReader {
     static final int READS_AT_ONCE = 8;
 
@@ -36,17 +36,17 @@ public final class CatalogReader {
         this.layout = layout;
     }
 
-    /// Where the objects of one backup are, as a listing shows them.
+    /// The listed objects of one backup.
     private record Found(Place place, Map<String, StoredObject> parts) {}
 
-    /// What became of reading one manifest.
+    /// The result of reading one manifest.
     private sealed interface Read {
-        /// @param hold what is wrong with its hold
+        /// @param hold the problem with the backup's hold, if any
         record Usable(Backup backup, Optional<Unreadable> hold) implements Read {}
 
         record Unusable(Unreadable why) implements Read {}
 
-        /// It was deleted since it was listed.
+        /// The manifest was deleted after it was listed.
         record Gone() implements Read {}
     }
 
@@ -130,7 +130,7 @@ public final class CatalogReader {
                 return new Read.Unusable(
                         new Unreadable(
                                 key,
-                                "it is the manifest of %s of cluster %s, in another's place"
+                                "stored under the wrong name: it is the manifest of backup %s of cluster %s"
                                         .formatted(manifest.id(), manifest.cluster())));
             }
             var names = proofs.get(place.lineage() + "/" + place.id().folder());
@@ -146,8 +146,7 @@ public final class CatalogReader {
         } catch (DocumentException unusable) {
             return new Read.Unusable(new Unreadable(key, String.valueOf(unusable.getMessage())));
         } catch (UnreadableException lost) {
-            return new Read.Unusable(
-                    new Unreadable(key, "it cannot be read: " + lost.getMessage()));
+            return new Read.Unusable(new Unreadable(key, "cannot be read: " + lost.getMessage()));
         } catch (NoSuchFileException deleted) {
             return new Read.Gone();
         } catch (IOException failed) {
@@ -168,7 +167,8 @@ public final class CatalogReader {
         return layout.part(place.lineage(), place.id(), RepositoryLayout.HOLD);
     }
 
-    /// Data is there before its manifest, but a listing is not made in one moment.
+    /// Data is written before its manifest, but listings are not atomic, so missing data is looked
+    /// up directly.
     private boolean complete(Found found, Manifest manifest) throws IOException {
         var data = layout.data(manifest);
         return found.parts().values().stream().anyMatch(part -> part.key().equals(data))
@@ -178,7 +178,7 @@ public final class CatalogReader {
     private List<VerificationRecord> proofs(
             VerificationRecordNames names, Manifest manifest, SignatureStatus signing)
             throws IOException {
-        // One may be the first of several rows, and is read once.
+        // A record can be first in several lists; read it only once.
         var read = new LinkedHashMap<ObjectKey, Optional<VerificationRecord>>();
         for (var row : names.rows()) {
             for (var key : row) {
@@ -193,7 +193,8 @@ public final class CatalogReader {
         return read.values().stream().flatMap(Optional::stream).toList();
     }
 
-    /// A proof counts when the one who signed the backup signed it too, about the same bytes.
+    /// Accepts a record only if the manifest's key signed it and it refers to the same stored
+    /// bytes.
     private Optional<VerificationRecord> proof(
             ObjectKey key, Manifest manifest, SignatureStatus signing) throws IOException {
         try {
@@ -204,7 +205,7 @@ public final class CatalogReader {
                             && proof.id().equals(manifest.id())
                             && proof.lineage().equals(manifest.lineage())
                             && proof.stored().equals(manifest.stored())
-                            && layout.isPlaceOf(proof, key)
+                            && layout.proof(proof).equals(key)
                     ? Optional.of(proof)
                     : Optional.empty();
         } catch (DocumentException | UnreadableException | NoSuchFileException unusable) {

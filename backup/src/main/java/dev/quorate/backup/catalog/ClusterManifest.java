@@ -13,14 +13,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// `cluster.json`: whose backups these are, and what is needed to make the cluster anew. It holds
-/// certificates and public keys, never private ones.
+/// The content of `cluster.json`: the owner of the repository and the settings needed to re-create
+/// the cluster. It contains certificates and public keys, never private keys.
 ///
-/// @param uid of the cluster that owns the folder
-/// @param lineage the one that backups are added to
-/// @param specification as YAML
-/// @param authorities certificates as PEM by what they are for: `peer` and `client`
-/// @param updatedAt when it was last written
+/// @param uid the UID of the cluster that owns the repository
+/// @param lineage the lineage that new backups are added to
+/// @param specification the spec as YAML
+/// @param authorities the `peer` and `client` CA certificates as PEM
 public record ClusterManifest(
         String cluster,
         String uid,
@@ -42,12 +41,12 @@ public record ClusterManifest(
         }
     }
 
-    /// A card as it was found in the store.
+    /// A cluster manifest as read from the store.
     ///
-    /// @param signing by whom; the card of a folder that somebody else wrote to may be anybody's
+    /// @param signing must be checked, because anyone with write access can replace the object
     public record Found(ClusterManifest card, SignatureStatus signing) {}
 
-    /// Whether nothing but the time differs.
+    /// Returns whether the manifests are equal apart from `updatedAt`.
     public boolean saysTheSameAs(ClusterManifest other) {
         return fields(Instant.EPOCH).equals(other.fields(Instant.EPOCH));
     }
@@ -62,7 +61,7 @@ public record ClusterManifest(
         fields.put("cluster", cluster);
         fields.put("uid", uid);
         fields.put("lineage", lineage.text());
-        fields.put("specification", specification);
+        fields.put("spec", specification);
         fields.put(
                 "members",
                 members.stream()
@@ -72,7 +71,7 @@ public record ClusterManifest(
                                         "id", member.id().toString(),
                                         "peerUrls", member.peerUrls()))
                         .toList());
-        fields.put("authorities", authorities);
+        fields.put("caCertificates", authorities);
         fields.put("updatedAt", at.toString());
         return fields;
     }
@@ -82,7 +81,7 @@ public record ClusterManifest(
         var fields = json.fields();
         ManifestFormat.checkFormat(fields, FORMAT);
         var authorities = new TreeMap<String, String>();
-        var written = fields.object("authorities");
+        var written = fields.object("caCertificates");
         for (var name : written.values().keySet()) {
             authorities.put(name, written.text(name));
         }
@@ -91,7 +90,7 @@ public record ClusterManifest(
                         fields.text("cluster"),
                         fields.text("uid"),
                         fields.parsed("lineage", LineageId::new),
-                        fields.text("specification"),
+                        fields.text("spec"),
                         members(fields),
                         authorities,
                         fields.time("updatedAt")),

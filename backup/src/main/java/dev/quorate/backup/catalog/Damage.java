@@ -9,36 +9,36 @@ import dev.quorate.backup.store.ObjectKey;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// What is wrong with a backup.
+/// Describes corruption found in a backup.
 ///
-/// @param object the one that is not as its manifest says
-/// @param atByte offset within the unpacked file, where it is known
+/// @param object the object that does not match the manifest
+/// @param atByte the offset in the uncompressed file, if known
 public record Damage(ObjectKey object, String problem, OptionalLong atByte) {
     public static Damage of(ObjectKey object, String problem) {
         return new Damage(object, problem, OptionalLong.empty());
     }
 
-    /// Object, offset and problem in one sentence.
+    /// Returns the object, offset and problem as one message.
     public String text() {
         return atByte.isPresent()
-                ? "%s, at byte %d unpacked: %s".formatted(object, atByte.getAsLong(), problem)
+                ? "%s, at uncompressed byte %d: %s".formatted(object, atByte.getAsLong(), problem)
                 : "%s: %s".formatted(object, problem);
     }
 
-    /// For those who cannot go on without the backup.
+    /// Returns the error for an operation that cannot continue without this backup.
     ///
-    /// @param standIn another one, which may be good
+    /// @param standIn another backup with no known problems
     public OperatorException exception(BackupId id, String cluster, Optional<BackupId> standIn) {
         return new OperatorException(
                 Failure.MISMATCH,
                 ErrorCode.BACKUP_DAMAGED,
-                "backup %s is damaged: %s".formatted(id, text()),
-                "Nothing was written, and the store was left as it is.",
+                "backup %s is corrupt: %s".formatted(id, text()),
+                "Nothing was written, and the backup store was not changed.",
                 standIn.map(other ->
-                                "nothing is known against backup %s: take that one, or have all of them looked at first: quorate backup verify --all -c %s"
+                                "use backup %s instead, which has no known problems\nquorate backup verify --all -c %s  # checks all backups"
                                         .formatted(other, cluster))
                         .orElse(
-                                "if the cluster still serves, take a new one: quorate backup now -c %s; else look for another copy of the store"
+                                "quorate backup now -c %s  # if the cluster is still running\notherwise restore from another copy of the backup store"
                                         .formatted(cluster)));
     }
 }

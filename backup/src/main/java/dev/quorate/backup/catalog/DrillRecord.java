@@ -12,22 +12,22 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// `proofs/<lineage>/drills/<time>.json`: a restore for practice, what came of it and how long it
-/// took.
+/// The result and timing of a restore drill, stored as
+/// `verifications/<lineage>/drills/<time>.json`.
 ///
-/// @param base the snapshot that it started from
-/// @param revision that was restored
-/// @param target as it was asked for
-/// @param etcdVersion that served it
-/// @param members of the scratch cluster
-/// @param keys that were read back and compared
-/// @param hashKv that all members answered; 0 when it did not come to that, and where backups are
+/// @param base the snapshot that the restore started from
+/// @param revision the restored revision
+/// @param target the restore target as requested
+/// @param etcdVersion the version of the temporary cluster
+/// @param members the size of the temporary cluster
+/// @param keys the number of keys compared
+/// @param hashKv the HashKV that all members reported; 0 if the drill failed earlier or backups are
 ///   encrypted
-/// @param problem what differed, or kept it from serving; empty when all was equal
-/// @param took what a restore takes: to fetch, rebuild, place, start and prove
-/// @param compared how long the comparison key by key took, which a restore does not need
-/// @param storedBytes that were fetched
-/// @param at when it began
+/// @param problem why the drill failed; empty if it passed
+/// @param took the duration of each restore phase
+/// @param compared the duration of the key comparison, which a real restore skips
+/// @param storedBytes the number of bytes downloaded
+/// @param at when the drill started
 public record DrillRecord(
         String cluster,
         LineageId lineage,
@@ -46,10 +46,11 @@ public record DrillRecord(
         Instant at) {
     static final int FORMAT = 1;
 
-    /// How long each part of a restore took; zero for what it did not come to.
+    /// The duration of each restore phase; zero for phases that were not reached.
     public record Phases(
             Duration fetch, Duration rebuild, Duration place, Duration start, Duration prove) {
-        /// As exact as it is kept, so that the sum is the same when it is read again.
+        /// Truncates to the stored precision, so that the total is the same after reading the
+        /// record back.
         public Phases {
             fetch = fetch.truncatedTo(ChronoUnit.MILLIS);
             rebuild = rebuild.truncatedTo(ChronoUnit.MILLIS);
@@ -58,12 +59,12 @@ public record DrillRecord(
             prove = prove.truncatedTo(ChronoUnit.MILLIS);
         }
 
-        /// The recovery time.
+        /// Returns the recovery time.
         public Duration total() {
             return fetch.plus(rebuild).plus(place).plus(start).plus(prove);
         }
 
-        /// Each of them by its name.
+        /// Returns the durations by their stored phase names.
         public Map<String, Long> millis() {
             return Map.of(
                     "fetch", fetch.toMillis(),
@@ -107,7 +108,7 @@ public record DrillRecord(
                 fields.text("cluster"),
                 fields.parsed("lineage", LineageId::new),
                 BackupId.parse(fields.text("base"))
-                        .orElseThrow(() -> new DocumentException("base is not a backup")),
+                        .orElseThrow(() -> new DocumentException("base is not a valid backup ID")),
                 fields.number("revision", 1),
                 fields.text("target"),
                 fields.text("etcdVersion"),

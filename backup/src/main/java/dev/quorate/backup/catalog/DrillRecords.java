@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// The restores for practice that a store remembers.
+/// Reads and writes the drill records in a backup store.
 public final class DrillRecords {
     private final BackupStore store;
     private final RepositoryLayout layout;
@@ -27,7 +27,7 @@ public final class DrillRecords {
         this.layout = layout;
     }
 
-    /// Nothing is asked of the store yet, and closing it is left to the caller.
+    /// Does not contact the store. The caller closes the store.
     public static DrillRecords open(BackupStore store, String cluster) {
         return new DrillRecords(store, new RepositoryLayout(cluster));
     }
@@ -39,9 +39,9 @@ public final class DrillRecords {
                 PutCondition.IF_ABSENT);
     }
 
-    /// The newest ones, the newest first. What the cluster's key did not sign is left out.
+    /// Returns the most recent drills signed by the trusted key, newest first.
     ///
-    /// @param most how many to read
+    /// @param most the maximum number to return
     public List<DrillRecord> newest(VerifyingKey trusted, int most) throws IOException {
         var keys = new ArrayList<ObjectKey>();
         try (var objects = store.list(layout.proofs())) {
@@ -66,7 +66,7 @@ public final class DrillRecords {
                     drills.add(drill);
                 }
             } catch (DocumentException | UnreadableException | NoSuchFileException unusable) {
-                // Somebody else's, damaged, or of a newer format: it says nothing here.
+                // Skip records that are deleted, corrupt or in a newer format.
             }
         }
         return drills;

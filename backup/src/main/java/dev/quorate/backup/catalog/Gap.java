@@ -8,28 +8,29 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// `gaps/<lineage>/<first>-<last>.json`: revisions that were never archived, and why. What follows
-/// them starts from a snapshot of its own.
+/// Records a range of revisions that is missing from the archive, and why. It is stored as
+/// `gaps/<lineage>/<first>-<last>.json`. Restoring a later revision needs a newer snapshot.
 ///
-/// @param first the first one that is missing
-/// @param last the last one
-/// @param reason in a sentence
+/// @param first the first missing revision
+/// @param last the last missing revision
 public record Gap(LineageId lineage, long first, long last, String reason, Instant recordedAt) {
-    /// Why revisions are missing that the rules of retention did not need any more.
-    public static final String RETENTION = "removed by the rules of retention";
+    /// The reason for revisions that retention deleted. The text is part of the repository format.
+    public static final String RETENTION = "removed by the retention policy";
 
-    /// Why a revision is missing before segments that were meant for the store used before.
-    public static final String ELSEWHERE = "it and what came before went into another store";
+    /// The reason for the revision just before the first segment after a change of store. The text
+    /// is part of the repository format.
+    public static final String ELSEWHERE = "archived to a previous backup store";
 
     static final int FORMAT = 1;
 
     public Gap {
         if (first < 1 || last < first) {
-            throw new IllegalArgumentException("no gap: %d to %d".formatted(first, last));
+            throw new IllegalArgumentException(
+                    "invalid revision range %d to %d".formatted(first, last));
         }
     }
 
-    /// Whether nobody needs to know of it.
+    /// Returns whether the gap is expected and needs no warning.
     public boolean intended() {
         return reason.equals(RETENTION) || reason.equals(ELSEWHERE);
     }
@@ -38,8 +39,8 @@ public record Gap(LineageId lineage, long first, long last, String reason, Insta
         return lineage.equals(other.lineage) && first <= other.first && last >= other.last;
     }
 
-    /// Whether another one says all that this one says, and more. One of the same revisions has the
-    /// same name in the store, whenever it was recorded: it may be this one.
+    /// Returns whether a strictly larger gap makes this one redundant. A gap with the same range
+    /// has the same object name, so it may be this very record.
     public boolean within(Gap other) {
         return intended() && other.intended() && other.covers(this) && !covers(other);
     }
@@ -65,7 +66,7 @@ public record Gap(LineageId lineage, long first, long last, String reason, Insta
                     fields.text("reason"),
                     fields.time("recordedAt"));
         } catch (IllegalArgumentException wrong) {
-            throw new DocumentException("it contradicts itself: " + wrong.getMessage(), wrong);
+            throw new DocumentException("inconsistent fields: " + wrong.getMessage(), wrong);
         }
     }
 }

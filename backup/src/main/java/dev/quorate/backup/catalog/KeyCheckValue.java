@@ -16,7 +16,8 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
-/// A few sealed bytes in a manifest, by which an identity is tried before gigabytes are fetched.
+/// Tests an identity against a small encrypted value in the manifest before the snapshot is
+/// downloaded.
 public record KeyCheckValue(Manifest manifest, String cluster) {
     public static Seal seal(AgeRecipients recipients, BackupId id) throws IOException {
         var sealed = new ByteArrayOutputStream();
@@ -27,22 +28,24 @@ public record KeyCheckValue(Manifest manifest, String cluster) {
                 recipients.texts(), Base64.getEncoder().encodeToString(sealed.toByteArray()));
     }
 
-    /// @throws OperatorException [Failure#WRONG_KEY] when no identity opens it, [Failure#MISMATCH]
-    ///   when the canary is none of this backup
+    /// @throws OperatorException [Failure#WRONG_KEY] if no identity can decrypt the value,
+    ///   [Failure#MISMATCH] if it is corrupt or belongs to another backup
     public void require(AgeIdentities identities) {
         if (!identities.any()) {
             throw new OperatorException(
                     Failure.WRONG_KEY,
                     ErrorCode.IDENTITY_NEEDED,
-                    "backup %s is encrypted for %s".formatted(manifest.id(), recipients()),
+                    "cannot decrypt backup %s without an identity: it is encrypted for %s"
+                            .formatted(manifest.id(), recipients()),
                     "Nothing was read or written.",
-                    "give the file with the secret key of one of them: --identity FILE");
+                    "repeat the command with --identity FILE  # the private key of one of these"
+                            + " recipients");
         }
         try {
             var sealed = Base64.getDecoder().decode(seal().canary());
             var opened = identities.open(new ByteArrayInputStream(sealed)).readAllBytes();
             if (!new String(opened, StandardCharsets.UTF_8).equals(manifest.id().toString())) {
-                throw damaged("it names another backup");
+                throw damaged("it belongs to another backup");
             }
         } catch (DecryptionException closed) {
             throw switch (closed.reason()) {
@@ -50,17 +53,18 @@ public record KeyCheckValue(Manifest manifest, String cluster) {
                         new OperatorException(
                                 Failure.WRONG_KEY,
                                 ErrorCode.WRONG_IDENTITY,
-                                "no given identity opens backup %s, which is encrypted for %s"
+                                "cannot decrypt backup %s with the given identities: it is encrypted for %s"
                                         .formatted(manifest.id(), recipients()),
                                 "Nothing was read or written.",
-                                "give the secret key of one of them: --identity FILE",
+                                "repeat the command with --identity FILE  # the private key of one"
+                                        + " of these recipients",
                                 closed);
                 case DAMAGED -> damaged(String.valueOf(closed.getMessage()));
             };
         } catch (IllegalArgumentException noBase64) {
-            throw damaged("it is no base64");
+            throw damaged("invalid base64");
         } catch (IOException e) {
-            throw new UncheckedIOException("bytes in memory", e);
+            throw new UncheckedIOException("in-memory read failed", e);
         }
     }
 
@@ -76,9 +80,9 @@ public record KeyCheckValue(Manifest manifest, String cluster) {
         return new OperatorException(
                 Failure.MISMATCH,
                 ErrorCode.KEY_CHECK_DAMAGED,
-                "the canary in the manifest of backup %s is damaged: %s"
+                "the key check value in the manifest of backup %s is corrupt: %s"
                         .formatted(manifest.id(), why),
                 "Nothing was read or written.",
-                "choose another backup: quorate backup list -c " + cluster);
+                "quorate backup list -c %s  # choose another backup".formatted(cluster));
     }
 }

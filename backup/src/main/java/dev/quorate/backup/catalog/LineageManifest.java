@@ -10,11 +10,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// `lineages/<lineage>.json`: how a history of revisions began. Written once.
+/// Records how a lineage started. It is written once, as `lineages/<lineage>.json`.
 ///
-/// @param token etcd's initial cluster token, from which the cluster id was made
-/// @param clusterId etcd's id, 16 hexadecimal digits
-/// @param origin where its first revisions come from; empty for a cluster that began empty
+/// @param token etcd's initial cluster token, from which the cluster ID is derived
+/// @param clusterId etcd's cluster ID, 16 hexadecimal digits
+/// @param origin the parent lineage and fork revision; empty for a cluster that started empty
 public record LineageManifest(
         LineageId lineage,
         String token,

@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Which history of revisions a cluster writes now. A cluster that keeps its id and whose history
-/// was rolled back under us goes on in a lineage of its own; its parent is closed by that.
+/// Reads the lineage manifests of a repository and finds the current lineage. If a cluster keeps
+/// its ID but its history is rolled back, it continues in a new lineage, which closes the parent.
 public final class Lineages {
     private static final int RANDOM_LENGTH = 8;
 
@@ -32,7 +32,7 @@ public final class Lineages {
         this.strange = strange;
     }
 
-    /// @param trusted whose cards count
+    /// @param trusted the key that must have signed a lineage manifest
     public static Lineages read(BackupStore store, RepositoryLayout layout, VerifyingKey trusted)
             throws IOException {
         var keys = new ArrayList<ObjectKey>();
@@ -45,41 +45,41 @@ public final class Lineages {
             try {
                 var json = SignedJson.read(SmallObject.read(store, key));
                 var card = LineageManifest.read(json.fields());
-                var problem = json.signing().problem("it", trusted);
+                var problem = json.signing().problem("the lineage manifest", trusted);
                 if (problem.isPresent()) {
                     strange.add(new Unreadable(key, problem.get()));
                 } else if (!layout.lineage(card.lineage()).equals(key)) {
-                    strange.add(new Unreadable(key, "it is in another's place"));
+                    strange.add(new Unreadable(key, "stored under the wrong name"));
                 } else {
                     cards.add(card);
                 }
             } catch (DocumentException | UnreadableException unusable) {
-                strange.add(new Unreadable(key, "it cannot be read: " + unusable.getMessage()));
+                strange.add(new Unreadable(key, "cannot be read: " + unusable.getMessage()));
             } catch (NoSuchFileException deleted) {
-                // Since it was listed.
+                // Deleted after it was listed.
             }
         }
         return new Lineages(cards, strange);
     }
 
-    /// What lies among the cards and leads nowhere, with the reason.
+    /// Returns the untrusted or invalid objects among the lineage manifests.
     public List<Unreadable> strange() {
         return List.copyOf(strange);
     }
 
-    /// How each lineage began.
+    /// Returns all trusted lineage manifests.
     public List<LineageManifest> cards() {
         return List.copyOf(cards);
     }
 
-    /// How a lineage began; empty when nobody recorded it, or the record is damaged.
+    /// Returns the manifest of a lineage, or empty if it is missing or invalid.
     public Optional<LineageManifest> card(LineageId lineage) {
         return cards.stream().filter(card -> card.lineage().equals(lineage)).findFirst();
     }
 
-    /// The lineage that a cluster writes now.
+    /// Returns the lineage that the cluster currently writes to.
     ///
-    /// @param first that of its create or restore
+    /// @param first the lineage in which the cluster was created or restored
     public LineageId current(LineageId first) {
         var seen = new HashSet<LineageId>();
         var at = first;
@@ -102,7 +102,7 @@ public final class Lineages {
                 && card.lineage().text().startsWith(parent.clusterId());
     }
 
-    /// A lineage for a cluster whose id is the same and whose history is not.
+    /// Returns a new lineage ID for a cluster that has the same ID but a different history.
     public static LineageId successor(LineageId closed) {
         var random = UUID.randomUUID().toString().replace("-", "").substring(0, RANDOM_LENGTH);
         return new LineageId("%s-%s".formatted(closed.clusterId(), random));

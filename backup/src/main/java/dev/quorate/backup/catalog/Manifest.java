@@ -9,28 +9,26 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// What a backup says of itself. It is put last: what has no manifest does not exist.
+/// Describes one backup. The manifest is uploaded last, and a backup without one does not exist.
 ///
-/// Figures of the database are read from the file that was stored, never from what etcd said.
+/// Database statistics are read from the stored snapshot file, not from etcd's responses.
 ///
-/// @param cluster the name of the cluster, which is also its folder in the store
-/// @param clusterUid the manager's own identity of the cluster
-/// @param clusterId etcd's id, 16 hexadecimal digits
-/// @param etcdVersion of the member that it was taken from
-/// @param storageVersion of the file; empty before etcd 3.6
-/// @param revision of the store in the file
-/// @param compactRevision history up to here may be gone; -1 when nothing was ever compacted
-/// @param keys that a client can read
-/// @param hashKv as a member with this content answers at `revision` and `compactRevision`, in
-///   decimal without sign as etcdctl prints it
-/// @param raw the file as etcd streams it, its 32-byte trailer included
-/// @param stored the object `data.zst`, or `data.zst.age` when it is sealed
-/// @param seal for whom it is sealed; empty when everybody who reads the store can read it
-/// @param toolVersion of the Quorate that took it
-/// @param takenAt when the member was asked; everything acknowledged before is in it
-/// @param verifiedAt when `stored` and `sound` were earned, before it was published
-/// @param suspicions why it may not be what a person wants to restore, in whole sentences; a backup
-///   with any never displaces another
+/// @param cluster the cluster name, which is also its folder in the store
+/// @param clusterUid the UID that Quorate assigned to the cluster
+/// @param clusterId etcd's cluster ID, 16 hexadecimal digits
+/// @param etcdVersion the version of the source member
+/// @param storageVersion the storage version of the file; empty before etcd 3.6
+/// @param compactRevision the revision of the last compaction; -1 if never compacted
+/// @param keys the number of live keys
+/// @param hashKv the HashKV at `revision` and `compactRevision`, unsigned as etcdctl prints it
+/// @param raw the digest of the file as etcd streams it, including the 32-byte trailer
+/// @param stored the digest of `data.zst`, or of `data.zst.age` if encrypted
+/// @param seal the encryption settings; empty if the backup is not encrypted
+/// @param toolVersion the Quorate version that took the backup
+/// @param takenAt when the snapshot was requested; it contains all writes acknowledged earlier
+/// @param verifiedAt when the `checksum` and `structure` checks passed, before publication
+/// @param suspicions signs of data loss in the cluster; a suspect backup never displaces another in
+///   retention
 public record Manifest(
         String cluster,
         String clusterUid,
@@ -51,27 +49,27 @@ public record Manifest(
         Instant takenAt,
         Instant verifiedAt,
         List<String> suspicions) {
-    /// The format that is written, and the newest that is read.
+    /// The format version that is written, and the newest that can be read.
     public static final int FORMAT = 1;
 
     public Manifest {
         suspicions = List.copyOf(suspicions);
     }
 
-    /// The member that it was taken from.
+    /// The member that provided the snapshot.
     ///
-    /// @param barrierRevision what that member had applied after a linearizable read directly
-    ///   before
+    /// @param barrierRevision the member's revision after a linearizable read just before the
+    ///   snapshot
     public record Source(String name, MemberId member, long barrierRevision) {}
 
-    /// @param revision of etcd's users and roles
+    /// @param revision etcd's auth revision, which changes with users and roles
     public record Auth(boolean enabled, long revision) {}
 
-    /// How the data is encrypted.
+    /// The encryption settings of a backup.
     ///
-    /// @param recipients of age, in the order of the specification
-    /// @param canary the name of this backup, sealed for the same recipients, in base64: it tells
-    ///   within milliseconds whether an identity opens the data
+    /// @param recipients the age recipients, in spec order
+    /// @param canary the backup ID encrypted for the same recipients, in base64; see
+    ///   [KeyCheckValue]
     public record Seal(List<String> recipients, String canary) {
         public Seal {
             recipients = List.copyOf(recipients);

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// A manifest as the fields of its JSON object; `docs/formats.md` describes each.
+/// Converts a [Manifest] to and from its JSON fields, which `docs/formats.md` describes.
 public final class ManifestFormat {
     private static final String COMPRESSION = "zstd";
     private static final String ENCRYPTION = "age";
@@ -51,7 +51,7 @@ public final class ManifestFormat {
                                 Map.of(
                                         "format", ENCRYPTION,
                                         "recipients", seal.recipients(),
-                                        "canary", seal.canary())));
+                                        "keyCheck", seal.canary())));
         fields.put(
                 "auth",
                 Map.of(
@@ -68,8 +68,7 @@ public final class ManifestFormat {
         checkFormat(fields, Manifest.FORMAT);
         if (!fields.text("compression").equals(COMPRESSION)) {
             throw new DocumentException(
-                    "it is compressed by '%s', which this Quorate does not know"
-                            .formatted(fields.text("compression")));
+                    "unsupported compression '%s'".formatted(fields.text("compression")));
         }
         var source = fields.object("source");
         var auth = fields.object("auth");
@@ -100,12 +99,12 @@ public final class ManifestFormat {
                             fields.texts("suspicions"));
             if (!manifest.id().toString().equals(fields.text("id"))) {
                 throw new DocumentException(
-                        "its id is %s, its time and revision are those of %s"
+                        "id is %s, but takenAt and revision give %s"
                                 .formatted(fields.text("id"), manifest.id()));
             }
             return manifest;
         } catch (IllegalArgumentException wrong) {
-            throw new DocumentException("it contradicts itself: " + wrong.getMessage(), wrong);
+            throw new DocumentException("inconsistent fields: " + wrong.getMessage(), wrong);
         }
     }
 
@@ -116,19 +115,18 @@ public final class ManifestFormat {
         }
         var format = encryption.get().text("format");
         if (!format.equals(ENCRYPTION)) {
-            throw new DocumentException(
-                    "it is encrypted by '%s', which this Quorate does not know".formatted(format));
+            throw new DocumentException("unsupported encryption format '%s'".formatted(format));
         }
         return Optional.of(
-                new Seal(encryption.get().texts("recipients"), encryption.get().text("canary")));
+                new Seal(encryption.get().texts("recipients"), encryption.get().text("keyCheck")));
     }
 
-    /// @param newest the newest format that can be read
+    /// @param newest the newest supported format version
     static void checkFormat(JsonFields fields, int newest) throws DocumentException {
         long format = fields.number("format", 1);
         if (format > newest) {
             throw new DocumentException(
-                    "a newer Quorate wrote it (format %d, this one knows %d)"
+                    "written by a newer Quorate version (format %d; this version supports up to %d)"
                             .formatted(format, newest));
         }
     }

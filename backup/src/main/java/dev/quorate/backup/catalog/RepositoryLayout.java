@@ -7,9 +7,9 @@ import dev.quorate.backup.store.ObjectKey;
 
 import java.util.Optional;
 
-/// Where the objects of one cluster lie in a store.
+/// Defines the object keys of one cluster's repository.
 ///
-/// @param cluster the name of the cluster, its folder
+/// @param cluster the cluster name, which is its folder in the store
 public record RepositoryLayout(String cluster) {
     static final String MANIFEST = "manifest.json";
     static final String DATA = "data.zst";
@@ -37,7 +37,7 @@ public record RepositoryLayout(String cluster) {
     }
 
     public String proofs() {
-        return cluster + "/proofs/";
+        return cluster + "/verifications/";
     }
 
     public String proofs(LineageId lineage, BackupId id) {
@@ -61,31 +61,24 @@ public record RepositoryLayout(String cluster) {
     }
 
     public ObjectKey proof(VerificationRecord proof) {
-        return proof(proof, proof.level().text());
-    }
 
-    /// Before levels stood in the names, all began alike.
-    boolean isPlaceOf(VerificationRecord proof, ObjectKey key) {
-        return key.equals(proof(proof)) || key.equals(proof(proof, "verified"));
-    }
-
-    private ObjectKey proof(VerificationRecord proof, String beginning) {
         return new ObjectKey(
                 "%s%s-%s.json"
                         .formatted(
                                 proofs(proof.lineage(), proof.id()),
-                                beginning,
+                                proof.level().text(),
                                 BackupId.stamp(proof.at())));
     }
 
-    /// Beside the proofs of single backups.
+    /// Returns the key of a drill record, which is stored alongside the verification records.
     ObjectKey drill(DrillRecord drill) {
         return key(
-                "proofs/%s/drills/%s.json".formatted(drill.lineage(), BackupId.stamp(drill.at())));
+                "verifications/%s/drills/%s.json"
+                        .formatted(drill.lineage(), BackupId.stamp(drill.at())));
     }
 
-    /// When the drill of a key below [#proofs] took place, in a form that sorts; empty when it is
-    /// not one of a drill.
+    /// Returns the sortable time part of a key under [#proofs], or empty if the key is not a drill
+    /// record.
     Optional<String> drillTime(ObjectKey key) {
         var parts = key.text().substring(proofs().length()).split("/", -1);
         return parts.length == 3 && LineageId.valid(parts[0]) && parts[1].equals("drills")
@@ -93,7 +86,7 @@ public record RepositoryLayout(String cluster) {
                 : Optional.empty();
     }
 
-    /// The folder of all segments of all lineages.
+    /// Returns the prefix of the segments of all lineages.
     public String log() {
         return cluster + "/log/";
     }
@@ -114,7 +107,7 @@ public record RepositoryLayout(String cluster) {
         return key("gaps/%s/%020d-%020d.json".formatted(gap.lineage(), gap.first(), gap.last()));
     }
 
-    /// Where a segment lies, as a listing below [#log] shows it; empty when it is none.
+    /// Parses a key under [#log]. Returns empty if the key is not a segment.
     public static Optional<SegmentPlace> segmentPlace(ObjectKey key, String folder) {
         var parts = key.text().substring(folder.length()).split("/", -1);
         if (parts.length != 2 || !LineageId.valid(parts[0])) {
@@ -130,12 +123,13 @@ public record RepositoryLayout(String cluster) {
         return new ObjectKey(cluster + "/" + path);
     }
 
-    /// A place within the folder of one backup.
+    /// The location of an object in a backup's folder.
     ///
-    /// @param name what follows the folder
+    /// @param name the object name within the folder
     public record Place(LineageId lineage, BackupId id, String name) {}
 
-    /// Reads a key below [#snapshots] or [#proofs]; empty when it is in no backup's folder.
+    /// Parses a key under [#snapshots] or [#proofs]. Returns empty if the key is not in a backup's
+    /// folder.
     public static Optional<Place> place(ObjectKey key, String folder) {
         var parts = key.text().substring(folder.length()).split("/", -1);
         if (parts.length != 3 || !LineageId.valid(parts[0])) {

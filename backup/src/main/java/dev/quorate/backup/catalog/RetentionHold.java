@@ -14,39 +14,43 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.Optional;
 
-/// What the `hold.json` of a backup is worth.
+/// The result of reading a backup's `hold.json`.
 ///
-/// @param counts whether the backup is kept for it
-/// @param problem why it is not what it should be
+/// @param counts whether the hold protects the backup
+/// @param problem why the hold is untrusted or invalid, if it is
 public record RetentionHold(boolean counts, Optional<String> problem) {
     static final RetentionHold NONE = new RetentionHold(false, Optional.empty());
 
-    /// Only a good signature shows that a stranger put it there. Anything else that is wrong with
-    /// it may be damage to one of ours, and nothing that was to be kept is deleted for that.
+    /// Ignores a hold only if another key validly signed it. A hold with any other defect may be a
+    /// corrupt copy of a real one, so it still protects the backup.
     ///
-    /// @param owner who signed the backup
+    /// @param owner the key that signed the backup
     public static RetentionHold read(
             BackupStore store, ObjectKey key, BackupId id, VerifyingKey owner) throws IOException {
         try {
             var json = SignedJson.read(SmallObject.read(store, key));
-            var strange = json.signing().problem("it", owner);
+            var strange = json.signing().problem("the hold", owner);
             if (strange.isPresent()) {
                 return json.signing() instanceof SignatureStatus.Signed
-                        ? new RetentionHold(false, strange.map(why -> why + "; it holds nothing"))
+                        ? new RetentionHold(
+                                false, strange.map(why -> why + "; the hold is ignored"))
                         : doubtful(strange.get());
             }
             var held = json.fields().text("id");
             return held.equals(id.toString())
                     ? new RetentionHold(true, Optional.empty())
-                    : doubtful("it is the one of %s, in another's place".formatted(held));
+                    : doubtful(
+                            "stored under the wrong name: it is the hold of backup %s"
+                                    .formatted(held));
         } catch (NoSuchFileException released) {
             return NONE;
         } catch (DocumentException | UnreadableException damaged) {
-            return doubtful("it cannot be read: " + damaged.getMessage());
+            return doubtful("cannot be read: " + damaged.getMessage());
         }
     }
 
     private static RetentionHold doubtful(String problem) {
-        return new RetentionHold(true, Optional.of(problem + "; the backup is kept all the same"));
+        return new RetentionHold(
+                true, Optional.of(problem + "; the backup is still treated as held"));
     }
 }

@@ -18,12 +18,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Gatherers;
 
-/// Finds the proofs and drills that count for nothing. A catalogue passes over them, since it reads
-/// only those that tell something; but they show that somebody else writes to the store.
+/// Finds untrusted or invalid verification and drill records. The catalog ignores them, but they
+/// can indicate that another party writes to the store.
 ///
-/// @param trusted who signs those that count
+/// @param trusted the key that must have signed each record
 public record UntrustedRecords(BackupStore store, RepositoryLayout layout, VerifyingKey trusted) {
-    /// @param folder that of all proofs, or one within it
+    /// @param folder the prefix of all verification records, or a prefix within it
     public List<Unreadable> in(String folder) throws IOException {
         List<ObjectKey> keys;
         try (var objects = store.list(folder)) {
@@ -41,7 +41,7 @@ public record UntrustedRecords(BackupStore store, RepositoryLayout layout, Verif
 
     private Optional<Unreadable> strange(ObjectKey key) {
         try {
-            return problem(key).map(why -> new Unreadable(key, why + "; it proves nothing"));
+            return problem(key).map(why -> new Unreadable(key, why + "; the record is ignored"));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
@@ -55,14 +55,14 @@ public record UntrustedRecords(BackupStore store, RepositoryLayout layout, Verif
     private Optional<String> problem(ObjectKey key) throws IOException {
         try {
             var json = SignedJson.read(SmallObject.read(store, key));
-            var stranger = json.signing().problem("it", trusted);
+            var stranger = json.signing().problem("the record", trusted);
             return stranger.isPresent() || inItsPlace(key, json.fields())
                     ? stranger
-                    : Optional.of("it is ours, in another's place");
+                    : Optional.of("validly signed, but stored under the wrong name");
         } catch (NoSuchFileException | UnreadableException removedOrInColdStorage) {
             return Optional.empty();
         } catch (DocumentException damaged) {
-            return Optional.of("it cannot be read: " + damaged.getMessage());
+            return Optional.of("cannot be read: " + damaged.getMessage());
         }
     }
 
@@ -70,7 +70,7 @@ public record UntrustedRecords(BackupStore store, RepositoryLayout layout, Verif
         try {
             return layout.drillTime(key).isPresent()
                     ? layout.drill(DrillRecord.read(fields)).equals(key)
-                    : layout.isPlaceOf(VerificationRecord.read(fields), key);
+                    : layout.proof(VerificationRecord.read(fields)).equals(key);
         } catch (DocumentException ofANewerQuorate) {
             return true;
         }

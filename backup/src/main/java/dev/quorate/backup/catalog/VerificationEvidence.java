@@ -12,16 +12,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// On what a level above `sound` rests, or what speaks against a backup whose object is whole. It
-/// holds no hash: in the clear, two of them would tell whether a guess of what was written between
-/// them is right.
+/// The evidence for a level above `structure`, or for a HashKV mismatch. It is stored unencrypted
+/// and therefore contains no hashes: two hashes would let an attacker confirm a guess of the writes
+/// between them.
 public sealed interface VerificationEvidence {
-    /// What members of the living cluster said of their data.
+    /// Describes the HashKV samples that the backup was compared with.
     ///
-    /// @param members that answered, and agreed with the backup or all had other data
-    /// @param revision at which they were asked
-    /// @param compactRevision of their answers, -1 or 0 when nothing was ever compacted
-    /// @param sampledAt when they were asked
+    /// @param members the members that all matched the backup, or all differed from it
+    /// @param revision the revision that was hashed
+    /// @param compactRevision the members' compact revision; -1 or 0 if never compacted
     record Sampled(List<MemberId> members, long revision, long compactRevision, Instant sampledAt)
             implements VerificationEvidence {
         public Sampled {
@@ -29,12 +28,12 @@ public sealed interface VerificationEvidence {
         }
     }
 
-    /// A restore that was tried out.
+    /// Describes a successful restore drill.
     ///
-    /// @param etcdVersion that served it
-    /// @param revision that was restored: the snapshot's, or a later one
-    /// @param keys that were read back and compared
-    /// @param millis from the first byte that was fetched to the first read that was served
+    /// @param etcdVersion the version of the temporary cluster
+    /// @param revision the restored revision, at or after the snapshot's
+    /// @param keys the number of keys compared
+    /// @param millis the time from the start of the download to the first successful read
     record Drilled(String etcdVersion, long revision, long keys, long millis)
             implements VerificationEvidence {}
 
@@ -81,7 +80,7 @@ public sealed interface VerificationEvidence {
             try {
                 members.add(MemberId.parse(text));
             } catch (IllegalArgumentException wrong) {
-                throw new DocumentException("it names the member '%s'".formatted(text), wrong);
+                throw new DocumentException("invalid member ID '%s'".formatted(text), wrong);
             }
         }
         return new Sampled(

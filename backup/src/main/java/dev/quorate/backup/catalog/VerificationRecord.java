@@ -12,13 +12,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// What a later look at a backup found. It lies apart from the backup, which is never changed.
+/// The result of one verification of a backup. It is stored separately, because backups are
+/// immutable.
 ///
-/// @param stored digest of the object that was looked at, which ties the proof to these bytes
-/// @param level what the look earned
-/// @param problem what was wrong; empty when nothing was
-/// @param evidence on which the level rests; empty for `stored` and `sound`, and where the object
-///   itself is damaged
+/// @param stored the digest that ties this record to one data object
+/// @param level the level reached
+/// @param problem the problem found, if any
+/// @param evidence empty for `checksum` and `structure`, and if the object itself is corrupt
 public record VerificationRecord(
         BackupId id,
         LineageId lineage,
@@ -30,7 +30,7 @@ public record VerificationRecord(
         Instant at) {
     static final int FORMAT = 1;
 
-    /// One that rests on a look at the backup alone.
+    /// Creates a record without evidence.
     public VerificationRecord(
             BackupId id,
             LineageId lineage,
@@ -42,7 +42,7 @@ public record VerificationRecord(
         this(id, lineage, stored, level, problem, Optional.empty(), toolVersion, at);
     }
 
-    /// Whether members of the living cluster had other data, whatever the object itself is.
+    /// Returns whether this record reports a HashKV mismatch with cluster members.
     boolean contradicts() {
         return level == VerificationLevel.DAMAGED && evidence.isPresent();
     }
@@ -68,7 +68,7 @@ public record VerificationRecord(
         var level = fields.parsed("level", VerificationLevel::parse);
         return new VerificationRecord(
                 BackupId.parse(fields.text("id"))
-                        .orElseThrow(() -> new DocumentException("id is not one of a backup")),
+                        .orElseThrow(() -> new DocumentException("id is not a valid backup ID")),
                 fields.parsed("lineage", LineageId::new),
                 stored.parsed("sha256", sha256 -> new ContentDigest(sha256, bytes)),
                 level,

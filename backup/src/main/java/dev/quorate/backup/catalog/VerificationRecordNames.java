@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// The proofs of one backup as a listing shows them. Their names say level and time, so that of all
-/// the looks in the life of a backup only those that tell something are read.
+/// The listed keys of one backup's verification records. Each name contains the level and time, so
+/// only the records that determine the backup's level have to be read.
 final class VerificationRecordNames {
     private static final List<VerificationLevel> TELLING =
             List.of(
@@ -23,9 +23,9 @@ final class VerificationRecordNames {
         keys.add(key);
     }
 
-    /// Rows of proofs, each the newest first, of which the first that counts tells something: of
-    /// all of them, and of each level that a lower one does not take back. Whoever plants a newer
-    /// one that does not count hides none that does.
+    /// Returns lists of keys, newest first: one of all records, and one for each level that a
+    /// weaker verification does not override. The caller uses the first trusted record of each
+    /// list, so a planted record cannot hide a real one.
     List<List<ObjectKey>> rows() {
         var rows = new ArrayList<List<ObjectKey>>();
         rows.add(newestFirst(""));

@@ -1,4 +1,4 @@
-/// Manifests and other repository records, and the catalog that is built from them.
+/// Defines manifests and other repository records, and builds the catalog from them.
 @NullMarked
 package dev.quorate.backup.catalog;
 

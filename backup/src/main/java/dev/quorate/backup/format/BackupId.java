@@ -9,10 +9,11 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// The name of a backup within its cluster, as `--to-snapshot` takes it: when it was taken, then
-/// its revision, for example `20260102T030405.678Z-4711`. Its text sorts by time.
+/// Identifies a backup within its cluster by time and revision, for example
+/// `20260102T030405.678Z-4711`. This is the form that `--to-snapshot` accepts, and it sorts by
+/// time.
 ///
-/// @param takenAt to the millisecond
+/// @param takenAt truncated to milliseconds
 /// @param revision not negative
 public record BackupId(Instant takenAt, long revision) implements Comparable<BackupId> {
     private static final DateTimeFormatter STAMP =
@@ -25,18 +26,18 @@ public record BackupId(Instant takenAt, long revision) implements Comparable<Bac
     public BackupId {
         if (!takenAt.equals(takenAt.truncatedTo(ChronoUnit.MILLIS)) || revision < 0) {
             throw new IllegalArgumentException(
-                    "no time to the millisecond, or no revision: %s %d"
+                    "time is not truncated to milliseconds, or revision is negative: %s %d"
                             .formatted(takenAt, revision));
         }
     }
 
-    /// Reads a whole id; empty when the text is none.
+    /// Parses a complete ID. Returns empty if the text is not a valid ID.
     public static Optional<BackupId> parse(String text) {
         var form = FORM.matcher(text);
         return form.matches() ? of(form.group(1), form.group(2)) : Optional.empty();
     }
 
-    /// Reads the name of a backup's folder; empty when the text is none.
+    /// Parses the name of a backup's folder. Returns empty if the name is not valid.
     public static Optional<BackupId> ofFolder(String name) {
         var form = FOLDER.matcher(name);
         return form.matches() ? of(form.group(2), form.group(1)) : Optional.empty();
@@ -51,12 +52,12 @@ public record BackupId(Instant takenAt, long revision) implements Comparable<Bac
         }
     }
 
-    /// A time as it stands in the names of objects, `20260102T030405.678Z`.
+    /// Formats a time for use in object names, for example `20260102T030405.678Z`.
     public static String stamp(Instant time) {
         return STAMP.format(time);
     }
 
-    /// `REVISION-TIME` with 20 digits of revision, so that a listing sorts by revision.
+    /// Returns `REVISION-TIME`. The revision has 20 digits, so that listings sort by revision.
     public String folder() {
         return "%020d-%s".formatted(revision, stamp(takenAt));
     }

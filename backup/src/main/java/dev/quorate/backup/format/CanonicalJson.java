@@ -1,5 +1,7 @@
 package dev.quorate.backup.format;
 
+import dev.quorate.Text;
+
 import org.jspecify.annotations.Nullable;
 
 import tools.jackson.core.JacksonException;
@@ -12,10 +14,11 @@ import tools.jackson.databind.json.JsonMapper;
 import java.util.List;
 import java.util.Map;
 
-/// JSON in the one form that can be signed: UTF-8, keys sorted, no white space, whole numbers of at
-/// most 64 bits, no key twice. `jq -cjS .` writes the same.
+/// Reads and writes the canonical JSON form that is signed: UTF-8, sorted and unique keys, no white
+/// space, and integers of at most 64 bits. `jq -cjS .` produces the same form.
 final class CanonicalJson {
-    /// A manifest has about 2 KiB, `cluster.json` about 10; what is larger is not ours.
+    /// Far above any document that Quorate writes: a manifest is about 2 KiB, `cluster.json` about
+    /// 10 KiB.
     static final int BYTES_MAX = 1 << 20;
 
     private static final JsonMapper MAPPER =
@@ -33,19 +36,20 @@ final class CanonicalJson {
 
     static Map<String, Object> read(byte[] bytes) throws DocumentException {
         if (bytes.length > BYTES_MAX) {
-            throw new DocumentException("it has more than %d bytes".formatted(BYTES_MAX));
+            throw new DocumentException(
+                    "document is larger than %s".formatted(Text.size(BYTES_MAX)));
         }
         try {
             Map<String, Object> fields =
                     MAPPER.readValue(bytes, new TypeReference<Map<String, Object>>() {});
             if (fields == null) {
-                throw new DocumentException("it is no JSON object");
+                throw new DocumentException("not a JSON object");
             }
             check(fields);
             return fields;
         } catch (JacksonException malformed) {
             throw new DocumentException(
-                    "it is no JSON object: " + malformed.getOriginalMessage(), malformed);
+                    "not a JSON object: " + malformed.getOriginalMessage(), malformed);
         }
     }
 
@@ -65,8 +69,7 @@ final class CanonicalJson {
             }
             default ->
                     throw new DocumentException(
-                            "it holds the number %s, which is no whole one of 64 bits"
-                                    .formatted(value));
+                            "number %s is not a 64-bit integer".formatted(value));
         }
     }
 }

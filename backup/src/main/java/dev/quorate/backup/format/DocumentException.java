@@ -2,8 +2,8 @@ package dev.quorate.backup.format;
 
 import java.io.IOException;
 
-/// An object of the store that cannot be read as what it should be. The message says what is wrong
-/// with it, without its key.
+/// Signals that a stored document cannot be parsed or is invalid. The message does not include the
+/// object key.
 public final class DocumentException extends IOException {
     public DocumentException(String message) {
         super(message);

@@ -10,30 +10,30 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// The fields of a JSON object, each read as what it has to be.
+/// Provides typed access to the fields of a JSON object.
 ///
-/// @param place of the object in its document, empty or ending with a dot
+/// @param place the path of the object in its document; empty, or ending with a dot
 public record JsonFields(Map<String, ?> values, String place) {
     JsonFields(Map<String, ?> values) {
         this(values, "");
     }
 
     public String text(String name) throws DocumentException {
-        return as(name, String.class, "a text");
+        return as(name, String.class, "a string");
     }
 
     public Optional<String> optionalText(String name) throws DocumentException {
         return values.get(name) == null ? Optional.empty() : Optional.of(text(name));
     }
 
-    /// @param parser throws an [IllegalArgumentException] for what it cannot take
+    /// @param parser throws [IllegalArgumentException] for invalid input
     public <T> T parsed(String name, Function<String, T> parser) throws DocumentException {
         var text = text(name);
         try {
             return parser.apply(text);
         } catch (IllegalArgumentException | DateTimeException wrong) {
             throw new DocumentException(
-                    "%s%s is not usable: %s".formatted(place, name, wrong.getMessage()), wrong);
+                    "%s%s is invalid: %s".formatted(place, name, wrong.getMessage()), wrong);
         }
     }
 
@@ -42,15 +42,15 @@ public record JsonFields(Map<String, ?> values, String place) {
     }
 
     public boolean truth(String name) throws DocumentException {
-        return as(name, Boolean.class, "true or false");
+        return as(name, Boolean.class, "a boolean");
     }
 
-    /// A whole number of at least `least`.
+    /// Returns an integer field that must be at least `least`.
     public long number(String name, long least) throws DocumentException {
         var number = as(name, Number.class, "a number").longValue();
         if (number < least) {
             throw new DocumentException(
-                    "%s%s is %d, less than %d".formatted(place, name, number, least));
+                    "%s%s is %d, but must be at least %d".formatted(place, name, number, least));
         }
         return number;
     }
@@ -75,7 +75,7 @@ public record JsonFields(Map<String, ?> values, String place) {
         var texts = new ArrayList<String>();
         for (Object element : as(name, List.class, "a list")) {
             if (!(element instanceof String text)) {
-                throw wrong(name, "a list of texts");
+                throw wrong(name, "a list of strings");
             }
             texts.add(text);
         }
@@ -84,7 +84,7 @@ public record JsonFields(Map<String, ?> values, String place) {
 
     private JsonFields fields(String name, @Nullable Object value) throws DocumentException {
         if (value instanceof Map<?, ?> map) {
-            @SuppressWarnings("unchecked") // JSON has no other keys than texts
+            @SuppressWarnings("unchecked") // JSON keys are always strings
             var inner = (Map<String, ?>) map;
             return new JsonFields(inner, place + name + ".");
         }

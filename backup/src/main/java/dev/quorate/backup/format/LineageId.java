@@ -2,21 +2,21 @@ package dev.quorate.backup.format;
 
 import java.util.regex.Pattern;
 
-/// One uninterrupted history of revisions: `<cluster id>-<random>`, where the random part is that
-/// of the incarnation, so that two lives of a cluster never share one.
+/// Identifies one uninterrupted revision history as `<cluster ID>-<random>`. The random part comes
+/// from the cluster's incarnation, so a re-created cluster never reuses a lineage.
 ///
-/// @param text 16 hexadecimal digits, a hyphen, letters and digits
+/// @param text 16 hexadecimal digits, a hyphen, then letters and digits
 public record LineageId(String text) implements Comparable<LineageId> {
     private static final Pattern FORM = Pattern.compile("[0-9a-f]{16}-[0-9a-z]{1,32}");
 
-    /// @throws IllegalArgumentException when the text is no lineage
+    /// @throws IllegalArgumentException if the text is not a valid lineage ID
     public LineageId {
         if (!FORM.matcher(text).matches()) {
-            throw new IllegalArgumentException("not a lineage: '%s'".formatted(text));
+            throw new IllegalArgumentException("invalid lineage ID '%s'".formatted(text));
         }
     }
 
-    /// @param incarnation as in the cluster's record; what stands behind its last hyphen is used
+    /// @param incarnation from the cluster record; only the part after the last hyphen is used
     public static LineageId of(long clusterId, String incarnation) {
         return new LineageId(
                 "%016x-%s"
@@ -25,7 +25,7 @@ public record LineageId(String text) implements Comparable<LineageId> {
                                 incarnation.substring(incarnation.lastIndexOf('-') + 1)));
     }
 
-    /// etcd's id of the cluster, 16 hexadecimal digits.
+    /// Returns etcd's cluster ID as 16 hexadecimal digits.
     public String clusterId() {
         return text.substring(0, text.indexOf('-'));
     }

@@ -3,15 +3,15 @@ package dev.quorate.backup.format;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// Where the data of a restored cluster comes from: the point at which its lineage leaves another.
-/// Its text is what stands in the cluster's record.
+/// The point at which the lineage of a restored cluster forks from its parent. The cluster record
+/// stores its text form.
 ///
-/// @param cluster whose backup was restored
-/// @param revision the last one that both lineages share
+/// @param cluster the cluster whose backup was restored
+/// @param revision the last revision that both lineages share
 public record LineageOrigin(String cluster, LineageId lineage, long revision) {
     private static final Pattern FORM = Pattern.compile("([a-z0-9-]+)/([^/@]+)@([1-9]\\d{0,18})");
 
-    /// Reads the text; empty when it is none.
+    /// Parses the text form. Returns empty if the text is not valid.
     public static Optional<LineageOrigin> parse(String text) {
         var form = FORM.matcher(text);
         if (!form.matches() || !LineageId.valid(form.group(2))) {
@@ -28,7 +28,7 @@ public record LineageOrigin(String cluster, LineageId lineage, long revision) {
         }
     }
 
-    /// `CLUSTER/LINEAGE@REVISION`.
+    /// Returns `CLUSTER/LINEAGE@REVISION`.
     @Override
     public String toString() {
         return "%s/%s@%d".formatted(cluster, lineage, revision);

@@ -14,29 +14,29 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 
-/// Reads what a store has just taken, for the one who sent it. Checksums are enough to tell whether
-/// it arrived: a store that forges could as well do so later, and whoever reads a backup then
-/// compares its sha256. Here that would be a twentieth of a backup where the processor has none
-/// built in.
+/// Reads an object back after its upload and compares it with the bytes that were sent.
 ///
-/// @param bytes that were sent
-/// @param crc32c of them
+/// A CRC is enough here: a malicious store could just as well alter the object later, and every
+/// later read checks the SHA-256. Checking it here too would add 5% to the backup time on CPUs
+/// without SHA instructions.
+///
+/// @param bytes the number of bytes sent
+/// @param crc32c the checksum of the bytes sent
 public record ReadBackCheck(long bytes, long crc32c) {
     private static final int READ_BYTES = 64 << 10;
 
-    /// Reads a sealed object, which nobody here can open.
+    /// Checks an encrypted object without decrypting it.
     ///
-    /// @return what is wrong with it
+    /// @return the problem, if any
     public Optional<String> sealed(BackupStore store, ObjectKey key, TransferListener listener)
             throws IOException {
         return read(store, key, listener, stored -> stored);
     }
 
-    /// Reads a packed object and unpacks it: its own checksum tells whether what was packed comes
-    /// out again.
+    /// Checks a compressed object and decompresses it, which also verifies the zstd checksum.
     ///
-    /// @param unpackedBytes that were packed: a store could give what unpacks without end
-    /// @return what is wrong with it
+    /// @param unpackedBytes the uncompressed size, which limits decompression of a malicious object
+    /// @return the problem, if any
     public Optional<String> packed(
             BackupStore store, ObjectKey key, long unpackedBytes, TransferListener listener)
             throws IOException {
@@ -61,13 +61,13 @@ public record ReadBackCheck(long bytes, long crc32c) {
             }
             return stored.getChecksum().getValue() == crc32c
                     ? Optional.empty()
-                    : Optional.of("it has other bytes");
+                    : Optional.of("checksum mismatch");
         } catch (NoSuchFileException gone) {
-            return Optional.of("it is gone");
+            return Optional.of("object not found");
         } catch (UnreadableException lost) {
-            return Optional.of("it cannot be read: " + lost.getMessage());
+            return Optional.of("read failed: " + lost.getMessage());
         } catch (ZstdIOException malformed) {
-            return Optional.of("it cannot be unpacked: " + malformed.getMessage());
+            return Optional.of("decompression failed: " + malformed.getMessage());
         }
     }
 

@@ -3,6 +3,7 @@ package dev.quorate.backup.format;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.local.ProcessStart;
 
@@ -17,29 +18,29 @@ import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// A directory for large files that live as long as one command. Each carries the process that made
-/// it in its name, so that what a killed one left behind is told from what is in use.
+/// A directory for large temporary files. Each file name identifies the process that created it, so
+/// that files left by a killed process can be told from files in use.
 ///
-/// @param directory mode 0700, since the files hold a cluster's data
+/// @param directory has mode 0700, because the files contain cluster data
 public record ScratchDirectory(Path directory) {
     private static final Pattern NAME =
             Pattern.compile(
-                    "\\.?snapshot-(\\d+)-(\\d+)(?:-(\\d+))?-[0-9a-f-]{36}\\.db"
-                            + "(\\.\\d+)?(\\.partial)?");
+                    "\\.?snapshot-(\\d+)-(\\d+)(?:-(\\d+))?-[0-9a-f-]{36}\\.db(\\.\\d+)?(\\.partial)?");
 
-    /// Nobody here sees who lives in another container, so the time of a file decides: it is read
-    /// soon after it was written, and whoever has it open can do without its name.
+    /// Processes in other PID namespaces are not visible, so their files are deleted by age. A file
+    /// is read soon after it is written, and deleting it does not affect a process that has it
+    /// open.
     private static final Duration UNSEEN_MAX = Duration.ofHours(1);
 
-    /// Makes the directory where it is missing, and removes what dead processes left in it.
+    /// Creates the directory if necessary and deletes the files of processes that have exited.
     public static ScratchDirectory at(Path directory) throws IOException {
         var scratch = new ScratchDirectory(DurableFiles.directory(directory));
         scratch.sweep();
         return scratch;
     }
 
-    /// A new name; the file is the caller's to make and to delete. What is made under another name
-    /// first, which ends in `.partial`, is swept like it.
+    /// Returns an unused path. The caller creates and deletes the file. Cleanup also covers the
+    /// same name with the suffix `.partial`.
     public Path file() {
         var pid = ProcessHandle.current().pid();
         var start = ProcessStart.of(pid).orElseThrow();
@@ -48,25 +49,26 @@ public record ScratchDirectory(Path directory) {
                         .formatted(pid, start.ticks(), namespace(), UUID.randomUUID()));
     }
 
-    /// Removes the directory when nobody has a file in it.
+    /// Deletes the directory if it is empty.
     public void removeWhenEmpty() throws IOException {
         try {
             Files.deleteIfExists(directory);
         } catch (DirectoryNotEmptyException inUse) {
-            // It is the last one's to remove.
+            // The last process that uses the directory deletes it.
         }
     }
 
-    /// @throws OperatorException when fewer bytes are free
+    /// @throws OperatorException if less than `bytes` is free
     public void require(long bytes) throws IOException {
         long free = Files.getFileStore(directory).getUsableSpace();
         if (free < bytes) {
             throw new OperatorException(
                     Failure.REFUSED,
                     ErrorCode.SCRATCH_SPACE,
-                    "%s has %d bytes free, and %d are needed".formatted(directory, free, bytes),
+                    "not enough space in %s: %s free, %s required"
+                            .formatted(directory, Text.size(free), Text.size(bytes)),
                     "Nothing was changed.",
-                    "free some space there");
+                    "free up space in " + directory);
         }
     }
 
@@ -93,7 +95,7 @@ public record ScratchDirectory(Path directory) {
         }
     }
 
-    /// The number in `pid:[4026531836]`.
+    /// Returns the number in `pid:[4026531836]`.
     private static String namespace() {
         return ProcessStart.namespace().replaceAll("\\D", "");
     }

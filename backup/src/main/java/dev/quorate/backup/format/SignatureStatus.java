@@ -4,34 +4,34 @@ import dev.quorate.certs.VerifyingKey;
 
 import java.util.Optional;
 
-/// Whose an object of the store is, as far as its signature tells.
+/// The result of checking the signature of a stored document.
 public sealed interface SignatureStatus {
-    /// The holder of this key signed exactly this. Whether the key is to be trusted is another
-    /// question.
+    /// The signature is valid for this key. The caller decides whether the key is trusted.
     record Signed(VerifyingKey signer) implements SignatureStatus {}
 
     record Unsigned() implements SignatureStatus {}
 
-    /// There is a signature, and it is not one of this content.
+    /// The document has a signature that does not match its content.
     record Forged(String reason) implements SignatureStatus {}
 
-    /// Whether the holder of this key signed it.
+    /// Returns whether the document has a valid signature by this key.
     default boolean by(VerifyingKey key) {
         return this instanceof Signed(var signer) && signer.equals(key);
     }
 
-    /// Why it does not count for one who trusts this key alone; empty when its holder signed it.
+    /// Explains why the document is not trusted. Returns empty if the trusted key signed it.
     ///
-    /// @param what begins the sentence: `it`, or which object
+    /// @param what the subject of the message, such as `the manifest`
     default Optional<String> problem(String what, VerifyingKey trusted) {
         return switch (this) {
             case Signed(var signer) when signer.equals(trusted) -> Optional.empty();
             case Signed(var signer) ->
                     Optional.of(
-                            "%s is signed by another key: %s, not %s"
+                            "%s is signed by another key: %s, expected %s"
                                     .formatted(what, signer.fingerprint(), trusted.fingerprint()));
             case Unsigned _ -> Optional.of(what + " is not signed");
-            case Forged(var reason) -> Optional.of("%s is forged: %s".formatted(what, reason));
+            case Forged(var reason) ->
+                    Optional.of("%s has an invalid signature: %s".formatted(what, reason));
         };
     }
 }

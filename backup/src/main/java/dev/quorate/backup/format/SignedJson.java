@@ -7,9 +7,9 @@ import java.util.Base64;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// A JSON object of the store with its signature: `signature` is Ed25519 over the canonical form of
-/// all other fields, `signer` among them names the key. Fields that a newer Quorate added are
-/// covered too, known or not.
+/// A stored JSON document and the status of its signature. The field `signature` is an Ed25519
+/// signature over the canonical form of all other fields, including `signer` and any fields that
+/// this version does not know.
 public record SignedJson(JsonFields fields, SignatureStatus signing) {
     private static final String SIGNATURE = "signature";
     private static final String SIGNER = "signer";
@@ -37,22 +37,21 @@ public record SignedJson(JsonFields fields, SignatureStatus signing) {
 
     private static SignatureStatus check(JsonFields fields, Object signature) {
         if (!(signature instanceof String text)) {
-            return new SignatureStatus.Forged("its signature is not a text");
+            return new SignatureStatus.Forged("signature is not a string");
         }
         try {
             var key = fields.object(SIGNER).parsed("publicKey", VerifyingKey::parse);
             if (!key.fingerprint().equals(fields.object(SIGNER).text("fingerprint"))) {
-                return new SignatureStatus.Forged(
-                        "the fingerprint is not that of the key beside it");
+                return new SignatureStatus.Forged("the fingerprint does not match the public key");
             }
             var content = CanonicalJson.bytes(fields.values());
             return key.verify(content, Base64.getDecoder().decode(text))
                     ? new SignatureStatus.Signed(key)
                     : new SignatureStatus.Forged(
-                            "its signature is of other content or by another key");
+                            "it does not match the content and the public key");
         } catch (DocumentException | IllegalArgumentException unusable) {
             return new SignatureStatus.Forged(
-                    "its signature is unusable: " + unusable.getMessage());
+                    "malformed signature or key: " + unusable.getMessage());
         }
     }
 }

@@ -1,5 +1,6 @@
 package dev.quorate.backup.format;
 
+import dev.quorate.Text;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
@@ -9,25 +10,25 @@ import dev.quorate.backup.store.PutResult;
 import java.io.IOException;
 import java.util.Arrays;
 
-/// Objects that fit into memory: the JSON documents.
+/// Reads and writes objects that fit in memory, such as JSON documents.
 public final class SmallObject {
     private SmallObject() {}
 
-    /// @throws DocumentException when it is larger than any of ours
+    /// @throws DocumentException if the object exceeds the size limit for documents
     public static byte[] read(BackupStore store, ObjectKey key) throws IOException {
         try (var in = StoredInput.open(store, key, 0)) {
             var bytes = in.readNBytes(CanonicalJson.BYTES_MAX + 1);
             if (bytes.length > CanonicalJson.BYTES_MAX) {
                 throw new DocumentException(
-                        "it has more than %d bytes".formatted(CanonicalJson.BYTES_MAX));
+                        "document is larger than %s".formatted(Text.size(CanonicalJson.BYTES_MAX)));
             }
             return bytes;
         }
     }
 
-    /// Puts what must not be there yet, and looks that it is there afterwards.
+    /// Creates an object unless it exists, then reads it back.
     ///
-    /// @return whether these very bytes are there now; false when others were there before
+    /// @return whether the object now contains exactly these bytes; false if it already existed
     public static boolean publish(BackupStore store, ObjectKey key, byte[] bytes)
             throws IOException, InterruptedException {
         return switch (store.put(key, ObjectSource.of(bytes), PutCondition.IF_ABSENT)) {

@@ -10,8 +10,8 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.NoSuchFileException;
 import java.util.Optional;
 
-/// An object as its store gives it. Where a store answers and one place cannot be read, a disk has
-/// lost it: that is damage of this object, and no trouble with the store, which has others.
+/// Reads an object and distinguishes a corrupt object from a store outage. If the store responds
+/// but a read fails twice at the same offset, only that object is reported as unreadable.
 public final class StoredInput extends InputStream {
     private static final int AGAIN_BYTES = 64 << 10;
 
@@ -27,8 +27,9 @@ public final class StoredInput extends InputStream {
         this.position = position;
     }
 
-    /// @throws UnreadableException when it is there and cannot be read; reading throws it too
-    /// @throws NoSuchFileException when it is not there
+    /// @throws UnreadableException if the object exists but cannot be read; later reads throw it
+    ///   too
+    /// @throws NoSuchFileException if the object does not exist
     public static StoredInput open(BackupStore store, ObjectKey key, long offset)
             throws IOException {
         try {
@@ -65,7 +66,8 @@ public final class StoredInput extends InputStream {
         }
     }
 
-    /// What fails at the same place again, from a store that is there, has not failed by chance.
+    /// Retries the read. A second failure at the same offset from a reachable store is not
+    /// transient.
     private static Optional<UnreadableException> damage(
             BackupStore store, ObjectKey key, long at, Exception failure) throws IOException {
         if (failure instanceof ClosedByInterruptException

@@ -1,19 +1,19 @@
 package dev.quorate.backup.format;
 
-/// Is told how far long work is.
+/// Receives progress updates for long transfers.
 public interface TransferListener {
-    /// Something new begins.
+    /// Reports the start of a phase.
     ///
-    /// @param what in a few words, such as `reading back`
-    /// @param bytes that are to be moved, 0 when nobody knows
+    /// @param what a short label, such as `reading back`
+    /// @param bytes the expected number of bytes, or 0 if unknown
     void begun(String what, long bytes);
 
-    /// So many more bytes have been moved.
+    /// Reports that this many more bytes were transferred.
     void moved(long bytes);
 
-    /// A person should know of something that came up.
+    /// Reports an event that the operator should know about.
     ///
-    /// @param line what it is, and what comes of it
+    /// @param line the event and its consequence
     default void note(String line) {}
 
     static TransferListener none() {

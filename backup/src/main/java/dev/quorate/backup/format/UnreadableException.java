@@ -2,7 +2,7 @@ package dev.quorate.backup.format;
 
 import java.io.IOException;
 
-/// A store that answers does not give an object, or ends in the middle of it.
+/// Signals that a reachable store cannot return an object, or fails partway through it.
 public final class UnreadableException extends IOException {
     private static final long serialVersionUID = 1;
 

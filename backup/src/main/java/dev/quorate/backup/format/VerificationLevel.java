@@ -1,37 +1,46 @@
 package dev.quorate.backup.format;
 
-import java.util.Locale;
+import java.util.Arrays;
 
-/// How much is proven of a backup. The order is from least to most.
+/// The extent to which a backup has been verified, ordered from weakest to strongest.
 public enum VerificationLevel {
-    /// What is there is not what was stored; it cannot be restored.
-    DAMAGED,
-    /// The bytes were read back and have the right checksum.
-    CHECKSUM,
-    /// Structure, revision and counts of the file are right too.
-    STRUCTURE,
-    /// Changes and content give the HashKV that members of the living cluster gave.
-    HASHKV,
-    /// It was restored into a cluster of its own, alone or with changes behind it, served, and
-    /// compared.
-    RESTORED;
+    /// The backup failed verification and cannot be restored.
+    DAMAGED("corrupt"),
+    /// The stored object was read back and its checksum matches.
+    CHECKSUM("checksum"),
+    /// The structure, revision and key count of the snapshot file are also correct.
+    STRUCTURE("structure"),
+    /// The snapshot plus the archived changes produce the HashKV that cluster members reported.
+    HASHKV("hashkv"),
+    /// The backup was restored into a temporary cluster, whose data was then compared with it.
+    RESTORED("restored");
+    // Part of the repository format, so it must not depend on the constant's name.
+    private final String text;
 
-    /// Whether a backup of this level counts as one.
+    VerificationLevel(String text) {
+        this.text = text;
+    }
+
+    /// Returns whether a backup at this level is usable.
     public boolean verified() {
         return this != DAMAGED;
     }
 
-    /// Whether it proves as much as another, or more.
     public boolean atLeast(VerificationLevel other) {
         return compareTo(other) >= 0;
     }
 
-    /// As it is shown and stored.
+    /// Returns the name that is displayed and stored.
     public String text() {
-        return name().toLowerCase(Locale.ROOT);
+        return text;
     }
 
     public static VerificationLevel parse(String text) {
-        return valueOf(text.toUpperCase(Locale.ROOT));
+        return Arrays.stream(values())
+                .filter(level -> level.text.equalsIgnoreCase(text))
+                .findFirst()
+                .orElseThrow(() ->
+                        new IllegalArgumentException(
+                                "unknown verification level '%s'".formatted(text)));
     }
 }

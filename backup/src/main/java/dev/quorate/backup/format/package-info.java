@@ -1,4 +1,4 @@
-/// Identifiers, signed JSON and stream helpers that all repository formats share.
+/// Provides the identifiers, signed JSON and stream helpers that all repository formats share.
 @NullMarked
 package dev.quorate.backup.format;
 

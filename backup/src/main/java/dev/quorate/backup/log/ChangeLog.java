@@ -52,8 +52,8 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 
-/// The log of changes of one cluster in a store. As with backups, nothing is kept in memory: the
-/// store says all, and what the cluster's own key did not sign says nothing.
+/// Reads and writes the archive of one cluster in a store. The store is the only source of truth,
+/// and objects that the cluster's key did not sign are not used.
 public final class ChangeLog {
 
     private static final int READS_AT_ONCE = 8;
@@ -80,10 +80,10 @@ public final class ChangeLog {
         this.fetch = new SegmentFetcher(store, trusted, identities);
     }
 
-    /// Nothing is asked of the store yet, and closing it is left to the caller.
+    /// Does not contact the store. The caller closes the store.
     ///
-    /// @param cluster the name of the cluster, which is its folder in the store
-    /// @param trusted by whose key a segment must be signed to be used
+    /// @param cluster the cluster name, which is its folder in the store
+    /// @param trusted the key that must have signed each segment
     public static ChangeLog open(BackupStore store, String cluster, VerifyingKey trusted) {
         return new ChangeLog(
                 store,
@@ -93,35 +93,34 @@ public final class ChangeLog {
                 Optional.empty());
     }
 
-    /// That of a cluster of this manager, who keeps what its catalogue was made of.
+    /// Opens the archive of a managed cluster, with segment footers cached in its state directory.
     public static ChangeLog of(BackupStore store, Cluster cluster) throws IOException {
         return open(store, cluster.name(), cluster.pki().signer().verifyingKey())
                 .cachedIn(cluster.state());
     }
 
-    /// The same log, for one who can open what is encrypted for these identities.
+    /// Returns a copy that decrypts segments with these identities.
     public ChangeLog openedBy(AgeIdentities wanted) {
         return new ChangeLog(store, layout, trusted, wanted, cacheFile);
     }
 
-    /// The same log, for one who keeps among the records of the cluster what a catalogue was made
-    /// of, so that the next one asks the store for new segments alone. Nothing is kept in a home
-    /// that is not this program's to write to: its daemon could not read it.
+    /// Returns a copy that caches segment footers in the cluster's state directory, so that later
+    /// catalogs fetch only new footers. Caching is skipped if this process should not write there,
+    /// because the daemon could not read the file.
     public ChangeLog cachedIn(FileClusterState home) {
         return home.writable()
                 ? cachedIn(home.directory().resolve("records").resolve("segments"))
                 : this;
     }
 
-    /// @param file made when it is needed
+    /// @param file created on demand
     ChangeLog cachedIn(Path file) {
         return new ChangeLog(store, layout, trusted, identities, Optional.of(file));
     }
 
-    /// Sees to it that segments can be opened, before any of them is fetched.
+    /// Checks that the segments can be decrypted, before any is downloaded.
     ///
-    /// @throws OperatorException [Failure#WRONG_KEY] when one is encrypted and no identity here
-    ///   opens it
+    /// @throws OperatorException [Failure#WRONG_KEY] if no identity can decrypt one of them
     public void requireOpenable(Collection<Entry> entries) throws IOException {
         var tried = new HashSet<List<String>>();
         for (var entry : entries) {
@@ -132,7 +131,6 @@ public final class ChangeLog {
         }
     }
 
-    /// A listed segment.
     private record Listed(ObjectKey key, RepositoryLayout.SegmentPlace place, long bytes) {}
 
     private List<Listed> listed(String folder) throws IOException {
@@ -147,7 +145,7 @@ public final class ChangeLog {
         return listed;
     }
 
-    /// Lists what there is, and reads the end of every segment.
+    /// Lists all segments and gaps, and reads the footer of each segment.
     public LogCatalog catalogue() throws IOException {
         var entries = new ArrayList<Entry>();
         var unusable = new ArrayList<Unusable>();
@@ -194,30 +192,31 @@ public final class ChangeLog {
                 if (!json.signing().by(trusted)) {
                     unusable.add(new Unusable(key, "is not signed by the cluster's key"));
                 } else if (!layout.gap(gap).equals(key)) {
-                    unusable.add(new Unusable(key, "is not in its place"));
+                    unusable.add(new Unusable(key, "is stored under the wrong name"));
                 } else {
                     gaps.add(gap);
                 }
             } catch (DocumentException damaged) {
-                unusable.add(new Unusable(key, String.valueOf(damaged.getMessage())));
+                unusable.add(new Unusable(key, "is invalid: " + damaged.getMessage()));
             } catch (UnreadableException lost) {
                 unusable.add(new Unusable(key, "cannot be read: " + lost.getMessage()));
             } catch (NoSuchFileException deleted) {
-                unusable.add(new Unusable(key, "was deleted while it was read"));
+                unusable.add(new Unusable(key, "was deleted while it was being read"));
             }
         }
         return gaps;
     }
 
-    /// The segment with the highest revision of a lineage that may be used. Looks at no more
-    /// segments than it needs to.
+    /// Returns the usable segment with the highest revision in a lineage, reading as few footers as
+    /// possible.
     public Optional<Entry> newest(LineageId lineage) throws IOException {
         return newest(lineage, false);
     }
 
-    /// The same for one who goes on from it: a store may fail to give one back for a while.
+    /// Returns the newest usable segment, for an archiver that resumes from it.
     ///
-    /// @param patient whether such a one is an error, and not passed over
+    /// @param patient whether to fail rather than skip a segment that cannot be read, since the
+    ///   failure may be temporary
     public Optional<Entry> newest(LineageId lineage, boolean patient) throws IOException {
         var listed =
                 listed(layout.log(lineage)).stream()
@@ -241,11 +240,11 @@ public final class ChangeLog {
         return Optional.empty();
     }
 
-    /// H of the revision before the last of a segment, for which a segment in the clear is read as
-    /// a whole.
+    /// Returns the chain hash H(last - 1) of a segment. For an unencrypted segment this reads the
+    /// whole object.
     ///
-    /// @param file is made and deleted
-    /// @throws SegmentException when it is damaged
+    /// @param file a temporary file that this method creates and deletes
+    /// @throws SegmentException if the segment is corrupt
     public ChainHash beforeLast(Entry entry, Path file) throws IOException {
         var seal = entry.segment().seal();
         if (seal.isPresent()) {
@@ -258,9 +257,9 @@ public final class ChangeLog {
         }
     }
 
-    /// The samples of HashKV that a segment holds, as the members answered.
+    /// Returns the unmasked HashKV samples of a segment.
     ///
-    /// @throws OperatorException [Failure#WRONG_KEY] when it is encrypted and no identity opens it
+    /// @throws OperatorException [Failure#WRONG_KEY] if no identity can decrypt the segment
     public List<HashKvSample> marks(Entry entry, ScratchDirectory scratch) throws IOException {
         if (entry.segment().seal().isEmpty()) {
             return entry.segment().marks();
@@ -273,10 +272,10 @@ public final class ChangeLog {
         }
     }
 
-    /// Brings a segment here and looks at every byte of it: frames, checksums, signature, place;
-    /// and, where it can be opened, at every change that it holds and at the chain of them.
+    /// Downloads a segment and checks its frames, checksums, signature and name. If the body is
+    /// readable, also checks every event and the hash chain.
     ///
-    /// @return what is wrong with it; empty when nothing is
+    /// @return the problem, if any
     public Optional<String> inspect(Entry entry, ScratchDirectory scratch) throws IOException {
         var file = scratch.file();
         try {
@@ -284,7 +283,7 @@ public final class ChangeLog {
             if (fetch.openable(segment.segment())) {
                 try (var cursor = fetch.read(segment)) {
                     while (cursor.nextRevision()) {
-                        // Reading is what checks it.
+                        // Reading verifies the content.
                     }
                 }
             }
@@ -292,28 +291,29 @@ public final class ChangeLog {
         } catch (SegmentException damaged) {
             return Optional.of(String.valueOf(damaged.getMessage()));
         } catch (NoSuchFileException gone) {
-            return Optional.of("is gone");
+            return Optional.of("is missing");
         } finally {
             Files.deleteIfExists(file);
         }
     }
 
-    /// Puts a sealed segment into the store and reads it back. Doing it again does no harm.
+    /// Uploads a segment and reads it back. This is idempotent.
     ///
-    /// The key tells the digest: other bytes there are a damaged copy, and would hold up all that
-    /// follows for ever if they were left.
+    /// The key includes the digest, so an existing object with other content is a corrupt copy. It
+    /// is overwritten, because it would otherwise block all later uploads.
     ///
-    /// @throws OperatorException when the store is out of reach, or does not give back what it
-    ///   took; with the code [ErrorCode#SPOOL_DAMAGED] when the file is not what was sealed
+    /// @throws OperatorException if the store is unreachable or the read-back check fails; with
+    ///   [ErrorCode#SPOOL_DAMAGED] if the local file has changed
     public void publish(LocalSegment sealed) throws IOException, InterruptedException {
         if (!publish(sealed, PutCondition.IF_ABSENT) && !publish(sealed, PutCondition.ALWAYS)) {
             throw new OperatorException(
                     Failure.MISMATCH,
                     ErrorCode.UPLOAD_MISMATCH,
-                    "the store does not give back what was stored as "
+                    "upload failed the read-back check: the backup store did not return the bytes"
+                            + " written to "
                             + layout.segment(sealed.lineage(), sealed.name()),
-                    "It does not count as archived, and is kept on this machine.",
-                    "look after the store; then: quorate backup window -c " + layout.cluster());
+                    "The segment is not archived yet and remains in the local spool.",
+                    "check the backup store\nquorate backup window -c " + layout.cluster());
         }
     }
 
@@ -325,7 +325,8 @@ public final class ChangeLog {
                 && readBack(key, sealed.bytes()).equals(Optional.of(sealed.stored()));
     }
 
-    /// Its footer may still be right: once stored, a damaged one would be taken for the newest.
+    /// Aborts the upload if the file has changed. A corrupt segment can have a valid footer, so the
+    /// archiver would otherwise resume after it.
     private static void send(LocalSegment sealed, OutputStream out) throws IOException {
         var buffer = new byte[SENT_BYTES];
         try (var in =
@@ -355,10 +356,11 @@ public final class ChangeLog {
         return new OperatorException(
                 Failure.MISMATCH,
                 ErrorCode.SPOOL_DAMAGED,
-                "this machine's disk has lost or changed %s before it was stored"
+                "cannot upload segment %s: the local file is missing or corrupt"
                         .formatted(sealed.file()),
-                "It is not stored; a cluster that serves is asked for those changes again.",
-                "look after that disk");
+                "The segment was not uploaded. Its changes will be fetched again if the cluster is"
+                        + " running.",
+                "check the disk that holds the state directory");
     }
 
     private Optional<ContentDigest> readBack(ObjectKey key, long bytes) throws IOException {
@@ -372,7 +374,7 @@ public final class ChangeLog {
         }
     }
 
-    /// Names a gap. One that is named already stays as it is; a name that nobody can read is none.
+    /// Records a gap. An existing record is replaced only if it is unreadable or untrusted.
     public void record(Gap gap, SigningKey key) throws IOException, InterruptedException {
         var name = SignedJson.write(gap.fields(), key);
         if (!SmallObject.publish(store, layout.gap(gap), name) && !named(gap)) {
@@ -388,7 +390,7 @@ public final class ChangeLog {
         }
     }
 
-    /// Names what the rules of retention remove; such names that it covers are not needed any more.
+    /// Records a gap created by retention and deletes the gap records that it makes redundant.
     public void recordRemoved(Gap gap, SigningKey key) throws IOException, InterruptedException {
         record(gap, key);
         for (var older : gaps(new ArrayList<>())) {
@@ -398,19 +400,19 @@ public final class ChangeLog {
         }
     }
 
-    /// Whether there is such a segment now. A listing may be older than that.
+    /// Checks directly whether the segment exists, because listings can be stale.
     public boolean published(Entry entry) throws IOException {
         return store.find(entry.key()).isPresent();
     }
 
-    /// For one who knows that nobody needs it.
+    /// Deletes a segment. The caller must ensure that it is no longer needed.
     public void delete(Entry entry) throws IOException {
         store.delete(entry.key());
     }
 
-    /// All changes of a lineage after a revision, as far as they follow each other without a hole.
-    /// Of several segments that go on, the one that leads farthest is taken; one that proves
-    /// damaged is left out and named. The caller closes the cursor.
+    /// Returns a cursor over the contiguous changes of a lineage after a revision. Among
+    /// overlapping segments it prefers the one that leads furthest, and it skips and reports
+    /// corrupt ones. The caller closes the cursor.
     public LogCursor read(
             LogCatalog catalogue, LineageId lineage, long after, ScratchDirectory scratch) {
         return new LogCursor(

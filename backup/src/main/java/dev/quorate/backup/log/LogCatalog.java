@@ -25,11 +25,11 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
-/// The log of a cluster, made from the store alone: read it again and it is the same.
+/// Lists the segments and gaps of a cluster's archive. It is built from the store alone.
 ///
-/// @param segments those that may be used, by lineage and revision
-/// @param gaps that were recorded
-/// @param unusable objects that are damaged, planted or swapped, with the reason
+/// @param segments the usable segments, sorted by lineage and revision
+/// @param gaps the recorded gaps
+/// @param unusable corrupt, untrusted or misplaced objects, each with the reason
 public record LogCatalog(
         String cluster, List<Entry> segments, List<Gap> gaps, List<Unusable> unusable) {
     private static final Comparator<Entry> ORDER =
@@ -47,7 +47,7 @@ public record LogCatalog(
         unusable = List.copyOf(unusable);
     }
 
-    /// A segment in the store, as far as its footer tells.
+    /// A stored segment, as described by its footer.
     public record Entry(ObjectKey key, SegmentName name, Segment segment) {
         public LineageId lineage() {
             return segment.lineage();
@@ -62,10 +62,10 @@ public record LogCatalog(
         }
     }
 
-    /// @param reason as it continues a sentence that begins with the object
-    /// @param damaged whether it is a segment to which that can happen by itself
+    /// @param reason a predicate that follows the object key, such as `is truncated`
+    /// @param damaged whether the object is a segment whose defect can be accidental
     public record Unusable(ObjectKey key, String reason, boolean damaged) {
-        /// What is no segment, or is there no more.
+        /// Describes an object that is not a segment or no longer exists.
         Unusable(ObjectKey key, String reason) {
             this(key, reason, false);
         }
@@ -74,7 +74,7 @@ public record LogCatalog(
             this(segment, String.valueOf(problem.getMessage()), problem.kind().damage());
         }
 
-        /// The revisions that its name promises; empty when it is no segment's.
+        /// Returns the revision range in the object name, or empty if it is not a segment name.
         public Optional<Hole> revisions() {
             var parts = key.text().split("/", -1);
             if (parts.length < 2 || !LineageId.valid(parts[parts.length - 2])) {
@@ -90,12 +90,10 @@ public record LogCatalog(
         }
     }
 
-    /// What it would be without one of them.
     public LogCatalog without(Entry entry) {
         return without(List.of(entry));
     }
 
-    /// What it would be without some of them.
     public LogCatalog without(Collection<Entry> some) {
         var gone = Set.copyOf(some);
         return new LogCatalog(
@@ -105,8 +103,8 @@ public record LogCatalog(
                 unusable);
     }
 
-    /// The last segment of the lineage that was written last. Within a lineage revisions tell, and
-    /// times may be of a wrong clock.
+    /// Returns the last segment of the most recently written lineage. Within a lineage, segments
+    /// are compared by revision, because clocks can be wrong.
     public Optional<Entry> newest() {
         return segments.stream()
                 .collect(
@@ -119,7 +117,7 @@ public record LogCatalog(
                 .max(Comparator.comparing(entry -> entry.segment().notAfter()));
     }
 
-    /// Segments that follow each other without a hole, each tied to the one before.
+    /// A sequence of contiguous segments linked by their chain hashes.
     public record Run(List<Entry> segments) {
         public Run {
             segments = List.copyOf(segments);
@@ -137,13 +135,14 @@ public record LogCatalog(
             return segments.getLast().last();
         }
 
-        /// Whether all changes after a revision, if there are any, are in it.
+        /// Returns whether this run starts no later than the next revision and ends at or after the
+        /// given one.
         public boolean continues(long revision) {
             return first() - 1 <= revision && revision <= last();
         }
     }
 
-    /// The revision that a segment leads from or to, and what the chain is there.
+    /// A segment boundary: a revision and the chain hash at that revision.
     private record Node(LineageId lineage, long revision, ChainHash hash) {
         static Node before(Entry entry) {
             return new Node(entry.lineage(), entry.first() - 1, entry.segment().before());
@@ -154,14 +153,13 @@ public record LogCatalog(
         }
     }
 
-    /// The longest runs. Where several segments go on from one place, that which leads farthest is
-    /// taken, and of those the longest; what lies wholly within another run of the same chain is
-    /// left out.
+    /// Returns the maximal runs. At a branch, the segment that leads furthest is chosen, and the
+    /// longest one breaks a tie. Runs contained in another run of the same chain are omitted.
     public List<Run> runs() {
         var next = new HashMap<Node, Entry>();
         var reach = new HashMap<Node, Long>();
         var reached = new HashSet<Node>();
-        // Later ones first: where a segment leads to is known before the segment is looked at.
+        // Iterate backward, so that the reach of each segment's successors is already known.
         for (var entry : segments.reversed()) {
             long far = reach.getOrDefault(Node.after(entry), entry.last());
             if (far > reach.getOrDefault(Node.before(entry), 0L)) {
@@ -173,12 +171,11 @@ public record LogCatalog(
         return runs(next, reached);
     }
 
-    /// Segments whose changes a longer one holds, too: they lead from where that one begins to
-    /// where it ends, each tied to the one before. Those within which another archiver went on are
-    /// needed.
+    /// Finds segments that a merged segment makes redundant, because together they form exactly its
+    /// chain. Segments from which another archiver continued are still needed.
     ///
-    /// @return by the longer one; the last ones first: what is left when only some are deleted
-    ///   follows what was before
+    /// @return the parts of each merged segment, last first, so that a partial deletion leaves no
+    ///   disconnected segment
     public Map<Entry, List<Entry>> replaced() {
         var from = segments.stream().collect(Collectors.groupingBy(Node::before));
         var to = segments.stream().collect(Collectors.groupingBy(Node::after));
@@ -200,8 +197,8 @@ public record LogCatalog(
         return segments.getOrDefault(at, List.of()).size() == 1;
     }
 
-    /// The shortest segments that lead from where one begins to where it ends; none when there is a
-    /// hole between.
+    /// Returns the shortest segments that together span the longer one, or none if a part is
+    /// missing.
     private static List<Entry> parts(Entry longer, Map<Node, List<Entry>> from) {
         var parts = new ArrayList<Entry>();
         var end = Node.after(longer);
@@ -218,8 +215,8 @@ public record LogCatalog(
         return parts;
     }
 
-    /// Whether the revisions of a segment that is gone are in others, or were removed by the rules
-    /// of retention.
+    /// Returns whether other segments cover the revisions of a deleted segment, or retention
+    /// removed them.
     public boolean accountsFor(Entry gone) {
         return runs().stream()
                         .anyMatch(run ->
@@ -229,7 +226,7 @@ public record LogCatalog(
                 || removed(gone.lineage(), gone.first(), gone.last());
     }
 
-    /// Whether the rules of retention have come past these revisions.
+    /// Returns whether these revisions were removed intentionally.
     public boolean removed(LineageId lineage, long first, long last) {
         return gaps.stream()
                 .anyMatch(gap ->
@@ -239,7 +236,7 @@ public record LogCatalog(
                                 && gap.last() >= last);
     }
 
-    /// Whether somebody has recorded why these revisions cannot be brought back.
+    /// Returns whether a recorded gap covers these revisions.
     public boolean explains(Hole hole) {
         return gaps.stream()
                 .anyMatch(gap ->
@@ -248,7 +245,7 @@ public record LogCatalog(
                                 && gap.last() >= hole.last());
     }
 
-    /// Gaps of revisions that somebody may need: the rules of retention have not come to them yet.
+    /// Returns the unintended gaps that retention has not yet passed.
     public List<Gap> missed() {
         return gaps.stream()
                 .filter(gap -> !gap.intended())
@@ -256,8 +253,8 @@ public record LogCatalog(
                 .toList();
     }
 
-    /// Unusable objects, apart from damaged segments of revisions that the rules of retention have
-    /// removed since. What somebody put there or changed is among them always.
+    /// Returns the unusable objects, except corrupt segments whose revisions retention has since
+    /// removed. Planted or tampered objects are always included.
     public List<Unusable> alarming() {
         return unusable.stream()
                 .filter(object ->
@@ -268,8 +265,8 @@ public record LogCatalog(
                 .toList();
     }
 
-    /// How far the log of a lineage had come: by what is there, and by what retention has removed
-    /// since. Where nobody writes, that may be all of it.
+    /// Returns the highest archived revision of a lineage, including revisions that retention
+    /// removed. For an idle cluster, retention may have removed every segment.
     public long reached(LineageId lineage) {
         var there =
                 segments.stream()
@@ -282,9 +279,9 @@ public record LogCatalog(
         return LongStream.concat(there, removed).max().orElse(0);
     }
 
-    /// Runs that something came before, of which nobody recorded why it is not there.
+    /// Returns the runs whose preceding segments are missing without a recorded gap.
     ///
-    /// @param keys that with which encrypted segments of a lineage are written, or [ChainKey#NONE]
+    /// @param keys the chain key of each lineage, or [ChainKey#NONE]
     public List<Run> cutOff(Function<LineageId, ChainKey> keys) {
         return runs().stream()
                 .filter(run ->
@@ -297,7 +294,7 @@ public record LogCatalog(
                 .toList();
     }
 
-    /// Whether what comes before a run is in another store.
+    /// Returns whether the revisions before a run were archived to another store.
     public boolean continuesAnotherStore(Run run) {
         return gaps.stream()
                 .anyMatch(gap -> endsAt(run, gap) && gap.reason().equals(Gap.ELSEWHERE));
@@ -310,7 +307,8 @@ public record LogCatalog(
     }
 
     private List<Run> runs(Map<Node, Entry> next, Set<Node> reached) {
-        // By where they end: earlier ones come first, and hold all of a later one.
+        // Keyed by end point: of two runs with the same end, the earlier one contains the later
+        // one.
         var runs = new LinkedHashMap<Node, Run>();
         for (var entry : segments) {
             var start = Node.before(entry);

@@ -25,17 +25,17 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// Reads the log over all its segments: each revision once, in order, with its events, although
-/// segments may overlap. A segment is brought to a file and checked as a whole before anything of
-/// it is given out, and it must continue the chain of what was read before.
+/// Reads the archive across segments and returns each revision once, in order, even if segments
+/// overlap. Each segment is downloaded and checked before any of its events are returned, and must
+/// continue the hash chain read so far.
 public final class LogCursor implements AutoCloseable {
     private final SegmentFetcher fetch;
     private final LogCatalog catalogue;
 
-    /// Those that begin farther on than what was read, by revision.
+    /// The segments that start after the current position, sorted by revision.
     private final Deque<Entry> ahead;
 
-    /// Those that begin before, and have not been tried.
+    /// The untried segments that start at or before the next revision.
     private final List<Entry> reached = new ArrayList<>();
 
     private final Path file;
@@ -49,7 +49,7 @@ public final class LogCursor implements AutoCloseable {
     private @Nullable SegmentCursor segment;
     private boolean given;
 
-    /// @param entries of one lineage, by revision
+    /// @param entries the segments of one lineage, sorted by revision
     LogCursor(
             SegmentFetcher fetch,
             LogCatalog catalogue,
@@ -63,11 +63,11 @@ public final class LogCursor implements AutoCloseable {
         this.file = scratch.file();
     }
 
-    /// Goes on to the next revision.
+    /// Advances to the next revision.
     ///
-    /// @return false where the log ends or has a hole
-    /// @throws SegmentException when a segment of which something was given out already does not
-    ///   hold what its signer stated
+    /// @return false at the end of the archive or at a gap
+    /// @throws SegmentException if a segment turns out not to match its footer after some of its
+    ///   events were returned
     public boolean nextRevision() throws IOException {
         while (true) {
             if (segment == null && !openNext()) {
@@ -79,7 +79,7 @@ public final class LogCursor implements AutoCloseable {
         }
     }
 
-    /// @return false when this segment has nothing more to give, for whatever reason
+    /// @return false if the current segment is exhausted or was abandoned
     private boolean advance() throws IOException {
         var cursor = current();
         try {
@@ -90,7 +90,7 @@ public final class LogCursor implements AutoCloseable {
                     return true;
                 }
                 while (cursor.nextEvent()) {
-                    // It was given out before, from another segment.
+                    // Skip events that an overlapping segment already provided.
                 }
                 if (cursor.revision() == position) {
                     requireContinued(cursor.position().hash());
@@ -114,7 +114,7 @@ public final class LogCursor implements AutoCloseable {
         if (hash.isPresent() && !hash.get().equals(reached)) {
             throw new SegmentException(
                     SegmentException.Kind.CHAIN_BROKEN,
-                    "its history up to revision %d is another than that of the segments before"
+                    "history up to revision %d differs from the preceding segments"
                             .formatted(position));
         }
     }
@@ -138,7 +138,7 @@ public final class LogCursor implements AutoCloseable {
             } catch (SegmentException damaged) {
                 leave(damaged);
             } catch (NoSuchFileException gone) {
-                unusable.add(new Unusable(entry.key(), "is gone"));
+                unusable.add(new Unusable(entry.key(), "is missing"));
             }
         }
     }
@@ -157,9 +157,9 @@ public final class LogCursor implements AutoCloseable {
                                 .thenComparingLong(Entry::last));
     }
 
-    /// Where the log ends that goes on with a segment. Several archivers may have begun a chain
-    /// each, and one that reaches farther at first may end sooner; once one is being read, it tells
-    /// by itself what continues it.
+    /// Returns the last revision of the run that contains the segment. Several archivers may each
+    /// have started a chain, and the chain with the longest first segment can still end sooner.
+    /// Once reading has started, the hash selects the next segment.
     private long end(Entry candidate, List<Run> runs) {
         return hash.isPresent()
                 ? 0
@@ -170,12 +170,13 @@ public final class LogCursor implements AutoCloseable {
                         .orElse(candidate.last());
     }
 
-    /// H is computed with the key of a chain: those of two chains cannot be compared.
+    /// Chain hashes depend on the chain key, so hashes from different chains are not comparable.
     private boolean sameChain(Entry candidate) {
         return chain.isEmpty() || chain.getAsLong() == candidate.segment().chain();
     }
 
-    /// One that begins right here and continues the chain needs no look at what was read before.
+    /// Returns whether the segment starts at the next revision and continues the chain, so that no
+    /// overlap has to be read.
     private boolean fits(Entry candidate) {
         return candidate.first() == position + 1
                 && hash.map(candidate.segment().before()::equals).orElse(true);
@@ -195,7 +196,7 @@ public final class LogCursor implements AutoCloseable {
         return segment;
     }
 
-    /// Goes on to the next change of this revision.
+    /// Advances to the next event of the current revision.
     public boolean nextEvent() throws IOException {
         return current().nextEvent();
     }
@@ -204,46 +205,46 @@ public final class LogCursor implements AutoCloseable {
         return position;
     }
 
-    /// Whether the current event is a deletion, of which only the key counts.
+    /// Returns whether the current event is a deletion, for which only the key is meaningful.
     public boolean deletion() {
         return current().deletion();
     }
 
-    /// `mvccpb.KeyValue` of the current event, as etcd encoded it.
+    /// Returns the `mvccpb.KeyValue` of the current event, as etcd encoded it.
     public byte[] keyValue() {
         return current().keyValue();
     }
 
-    /// When the revision was made at the earliest; after its last event.
+    /// Returns the earliest possible commit time of the revision. Valid after its last event.
     public Instant notBefore() {
         return current().notBefore();
     }
 
-    /// When the revision had been received; after its last event.
+    /// Returns when the revision was received. Valid after its last event.
     public Instant notAfter() {
         return current().notAfter();
     }
 
-    /// What is known of leases in the segments that were read to their end.
+    /// Returns the lease records of the segments that were read completely.
     public List<LeaseGrant> leases() {
         return List.copyOf(leases);
     }
 
-    /// What members answered to HashKV, by the segments that were read to their end.
+    /// Returns the HashKV samples of the segments that were read completely.
     public List<HashKvSample> marks() {
         return List.copyOf(marks);
     }
 
-    /// Segments that should have gone on and could not be used.
+    /// Returns the segments that were needed but could not be used.
     public List<Unusable> unusable() {
         return List.copyOf(unusable);
     }
 
-    /// Reads the rest of the segment that is open: what it knows of leases stands at its end.
+    /// Reads the rest of the current segment to reach the lease records at its end.
     public void finishSegment() throws IOException {
         if (segment != null) {
             while (segment.nextRevision()) {
-                // Only what follows the revisions is wanted.
+                // Skip the remaining revisions.
             }
             leases.addAll(segment.leases());
             marks.addAll(segment.marks());

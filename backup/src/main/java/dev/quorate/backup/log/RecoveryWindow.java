@@ -16,19 +16,18 @@ import java.util.TreeSet;
 import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 
-/// Which revisions can be brought back: ranges, and between them holes that have names. Made of
-/// what snapshots and log say in the store.
+/// The revisions that can be restored from the snapshots and segments in a store.
 ///
-/// @param ranges by lineage and revision, none touching another of its lineage
-/// @param holes between the ranges of one lineage
+/// @param ranges the restorable ranges, sorted by lineage and revision; adjacent ranges are merged
+/// @param holes the missing revisions between the ranges of a lineage
 public record RecoveryWindow(List<Range> ranges, List<Hole> holes) {
     public RecoveryWindow {
         ranges = List.copyOf(ranges);
         holes = List.copyOf(holes);
     }
 
-    /// @param bases revisions of the snapshots that it rests on, ascending
-    /// @param until when its last revision had been received, or its snapshot been taken
+    /// @param bases the revisions of the snapshots in this range, ascending
+    /// @param until when the last revision was received, or when its snapshot was taken
     public record Range(LineageId lineage, long first, long last, List<Long> bases, Instant until) {
         public Range {
             bases = List.copyOf(bases);
@@ -39,20 +38,19 @@ public record RecoveryWindow(List<Range> ranges, List<Hole> holes) {
         }
     }
 
-    /// @param reasons why, as recorded; empty when nobody recorded any, which means that objects
-    ///   were lost or deleted
+    /// @param reasons the recorded reasons; if empty, objects were lost or deleted without a record
     public record Hole(LineageId lineage, long first, long last, List<String> reasons) {
         public Hole {
             reasons = List.copyOf(reasons);
         }
 
-        /// Whether nobody needs those revisions any more, whatever else they are missing for.
+        /// Returns whether retention removed these revisions, regardless of other reasons.
         public boolean intended() {
             return reasons.contains(Gap.RETENTION);
         }
     }
 
-    /// @param trusted whose snapshots count
+    /// @param trusted the key that must have signed a snapshot
     public static RecoveryWindow of(Catalog backups, LogCatalog log, VerifyingKey trusted) {
         var bases = backups.backups().stream().filter(backup -> backup.choosable(trusted)).toList();
         var runs = log.runs();
@@ -81,7 +79,8 @@ public record RecoveryWindow(List<Range> ranges, List<Hole> holes) {
         return new RecoveryWindow(ranges, holes);
     }
 
-    /// From one snapshot: back to where its history was compacted, and on as far as the log goes.
+    /// Returns the range that one snapshot covers: from its compact revision to the end of the run
+    /// that continues it.
     private static Range reach(Manifest base, List<Run> runs) {
         long first = Math.max(1, base.compactRevision());
         var on =
@@ -122,8 +121,8 @@ public record RecoveryWindow(List<Range> ranges, List<Hole> holes) {
                 one.lineage(), one.first(), farther.last(), List.copyOf(bases), farther.until());
     }
 
-    /// What lies between two ranges, parted where other reasons begin: a gap that was recorded says
-    /// nothing of what was lost beside it.
+    /// Splits the revisions between two ranges wherever the reasons change, because a recorded gap
+    /// does not explain losses next to it.
     private static List<Hole> holes(LineageId lineage, long first, long last, List<Gap> gaps) {
         var starts = new TreeSet<>(List.of(first));
         gaps.forEach(gap -> starts.addAll(List.of(gap.first(), gap.last() + 1)));
@@ -156,7 +155,7 @@ public record RecoveryWindow(List<Range> ranges, List<Hole> holes) {
                 .toList();
     }
 
-    /// The revisions of this window that another one lacks.
+    /// Returns the revisions that are in this window but not in the other.
     public List<Hole> lostIn(RecoveryWindow other, String reason) {
         var lost = new ArrayList<Hole>();
         for (var range : ranges) {
@@ -180,7 +179,7 @@ public record RecoveryWindow(List<Range> ranges, List<Hole> holes) {
         return lost;
     }
 
-    /// What of some revisions cannot be brought back.
+    /// Returns the parts of a revision range that cannot be restored.
     public List<Hole> lacking(Hole revisions) {
         var all =
                 new Range(
@@ -193,8 +192,8 @@ public record RecoveryWindow(List<Range> ranges, List<Hole> holes) {
                 .lostIn(this, String.join("; ", revisions.reasons()));
     }
 
-    /// The range with the newest revision of each lineage; first that of the lineage that was
-    /// written last. Within a lineage revisions tell, and times may be of a wrong clock.
+    /// Returns the last range of each lineage, most recently written lineage first. Within a
+    /// lineage, ranges are compared by revision, because clocks can be wrong.
     public List<Range> newest() {
         return ranges.stream()
                 .collect(
@@ -208,7 +207,7 @@ public record RecoveryWindow(List<Range> ranges, List<Hole> holes) {
                 .toList();
     }
 
-    /// The range that a revision lies in.
+    /// Returns the range that contains a revision.
     public Optional<Range> find(LineageId lineage, long revision) {
         return ranges.stream()
                 .filter(range -> range.lineage().equals(lineage) && range.contains(revision))

@@ -20,9 +20,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Footers of segments that were read before, in a file of this manager's own: a segment never
-/// changes, so a catalogue needs to ask the store for each only once. Whoever uses a segment reads
-/// and checks all of it anyway. The file may be lost or damaged at any time.
+/// Caches segment footers in a local file. Segments are immutable, so each footer has to be fetched
+/// only once. The file can safely be lost or corrupted, because a segment is fully checked before
+/// it is used.
 final class SegmentCache {
     private static final int FORMAT = 1;
 
@@ -30,7 +30,7 @@ final class SegmentCache {
     private final ConcurrentHashMap<Place, byte[]> known = new ConcurrentHashMap<>();
     private final ConcurrentHashMap<Place, byte[]> fresh = new ConcurrentHashMap<>();
 
-    /// An object that is replaced by another of the same name mostly has another size.
+    /// The cache key. It includes the size, which usually changes if an object is replaced.
     private record Place(String key, long bytes) {}
 
     private SegmentCache(Path file) {
@@ -52,11 +52,11 @@ final class SegmentCache {
                 known.put(place, footer);
             }
         } catch (IOException missingOrDamaged) {
-            // The store is asked for the rest.
+            // The remaining footers are fetched from the store.
         }
     }
 
-    /// The footer of an object as it is listed.
+    /// Returns the cached footer of the object with this key and size.
     Optional<byte[]> find(ObjectKey key, long bytes) {
         return Optional.ofNullable(known.get(new Place(key.text(), bytes)));
     }
@@ -65,14 +65,14 @@ final class SegmentCache {
         fresh.put(new Place(key.text(), bytes), footer);
     }
 
-    /// Keeps what was added.
+    /// Writes the added footers to the file.
     ///
-    /// @param listed keys that the store has; others are forgotten when there are many
+    /// @param listed the keys in the store; other entries are dropped when the file is compacted
     void save(Set<String> listed) {
         try {
             keep(listed);
         } catch (IOException readOnlyOrFull) {
-            // The store is asked again next time.
+            // The footers are fetched again next time.
             fresh.clear();
         }
     }

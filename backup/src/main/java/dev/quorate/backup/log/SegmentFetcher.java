@@ -30,9 +30,10 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.Optional;
 
-/// Reads segments of a store: the end of one for a catalogue, all of one to use it.
+/// Reads segments from a store: only the footer for the catalog, or the whole object for its
+/// events.
 final class SegmentFetcher {
-    /// The header of a segment, and that of age with as many recipients as one may have.
+    /// Enough for the segment header plus an age header with the maximum number of recipients.
     private static final int HEAD_BYTES = 64 << 10;
 
     private final BackupStore store;
@@ -45,18 +46,18 @@ final class SegmentFetcher {
         this.identities = identities;
     }
 
-    /// What became of looking at one.
+    /// The result of reading a segment's footer.
     sealed interface Look {
         record Usable(LogCatalog.Entry entry) implements Look {}
 
-        /// @param unread whether nothing more is known than that the store does not give it back
+        /// @param unread whether the only known problem is that the store did not return the object
         record Not(Unusable why, boolean unread) implements Look {}
 
-        /// It was deleted since it was listed.
+        /// The segment was deleted after it was listed.
         record Gone() implements Look {}
     }
 
-    /// @param size as the listing says
+    /// @param size the object size from the listing
     Look look(
             ObjectKey key,
             RepositoryLayout.SegmentPlace place,
@@ -77,7 +78,7 @@ final class SegmentFetcher {
         }
     }
 
-    /// What was kept of it here may be damaged; the store is asked then.
+    /// Returns empty if the cached footer is corrupt, so that it is fetched again.
     private static Optional<Segment> decoded(byte[] footer) {
         try {
             return Optional.of(SegmentFooter.decode(footer));
@@ -103,7 +104,8 @@ final class SegmentFetcher {
             return segment;
         } catch (SegmentException unusable) {
             if (unusable.kind() == Kind.CORRUPT) {
-                // Its beginning knows better why: it may be cut off, or be something else.
+                // The header gives a better diagnosis: the object may be truncated or not a
+                // segment.
                 var head = read(key, 0, SegmentFormat.HEADER_BYTES_MAX);
                 SegmentFile.requireSize(SegmentHeader.decode(head), size);
             }
@@ -123,10 +125,10 @@ final class SegmentFetcher {
         return new SegmentException(Kind.UNREADABLE, String.valueOf(lost.getMessage()), lost);
     }
 
-    /// Brings a segment to a file and checks every byte of it. What is longer than its signed
-    /// footer said is not brought here: a store may give without end.
+    /// Downloads a segment and checks all of it. The download stops just past the size in the
+    /// signed footer, because a store could return unlimited data.
     ///
-    /// @param file is made; the caller deletes it
+    /// @param file created by this method; the caller deletes it
     SegmentFile fetch(LogCatalog.Entry entry, Path file) throws IOException {
         var ownerOnly =
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
@@ -146,14 +148,14 @@ final class SegmentFetcher {
         return fetched.read(identities);
     }
 
-    /// Whether what lies in a segment can be looked at here, or only its bytes.
+    /// Returns whether the body is unencrypted or an identity is available.
     boolean openable(Segment segment) {
         return segment.seal().isEmpty() || identities.any();
     }
 
-    /// Tries an identity on the beginning of an encrypted segment.
+    /// Tests the identities against the age header of an encrypted segment.
     ///
-    /// @throws dev.quorate.OperatorException [dev.quorate.Failure#WRONG_KEY] when none opens it
+    /// @throws dev.quorate.OperatorException [dev.quorate.Failure#WRONG_KEY] if none can decrypt it
     void requireOpenable(LogCatalog.Entry entry) throws IOException {
         var head = read(entry.key(), 0, HEAD_BYTES);
         int bodyAt = SegmentHeader.decode(head).encode().length;

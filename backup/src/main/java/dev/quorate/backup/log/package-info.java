@@ -1,4 +1,4 @@
-/// The change log in a repository: its segments, gaps and recovery window.
+/// Reads and writes the archive in a repository, and computes the recovery window.
 @NullMarked
 package dev.quorate.backup.log;
 

@@ -3,6 +3,7 @@ package dev.quorate.backup.repository;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.ChangeLog;
@@ -15,10 +16,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 
-/// Removes backups one by one, oldest first, and looks before each that what makes it unnecessary
-/// is still there: a listing may be late, and somebody else may delete too.
+/// Deletes backups and segments, oldest first, while rechecking that the retained backup that
+/// supersedes them still exists. Listings can be stale, and other processes may delete objects too.
 public final class BackupDeleter {
-    /// Segments are many and small: that which stays is looked for now and then.
+    /// Segments are small and numerous, so the retained backup is rechecked only once per this many
+    /// deletions.
     private static final int ANCHOR_EVERY = 50;
 
     private final BackupRepository backups;
@@ -26,9 +28,9 @@ public final class BackupDeleter {
     private final Map<LineageId, Manifest> anchors;
     private final SnapshotUploader.Gate before;
 
-    /// @param owner who signed all of them
-    /// @param anchors for each lineage the verified backup that stays
-    /// @param before is passed before each deletion
+    /// @param owner the key that signed the backups
+    /// @param anchors the verified backup to retain in each lineage
+    /// @param before called before each deletion
     public BackupDeleter(
             BackupRepository backups,
             VerifyingKey owner,
@@ -40,7 +42,7 @@ public final class BackupDeleter {
         this.before = before;
     }
 
-    /// @throws OperatorException [Failure#REFUSED] when a backup that is to stay is not there
+    /// @throws OperatorException [Failure#REFUSED] if a backup to retain is missing
     public void requireAnchors() throws IOException {
         for (var anchor : anchors.values()) {
             if (!backups.complete(anchor)) {
@@ -49,8 +51,8 @@ public final class BackupDeleter {
         }
     }
 
-    /// @return those that were there and are gone now
-    /// @throws OperatorException [Failure#REFUSED] when the backup that is to stay is not there
+    /// @return the backups that were deleted
+    /// @throws OperatorException [Failure#REFUSED] if the backup to retain is missing
     public List<Manifest> remove(List<Manifest> unnecessary) throws IOException {
         var removed = new ArrayList<Manifest>();
         for (var manifest :
@@ -58,7 +60,7 @@ public final class BackupDeleter {
             var anchor = anchors.get(manifest.lineage());
             if (anchor == null || anchor.equals(manifest)) {
                 throw new IllegalArgumentException(
-                        "nothing would stay of lineage " + manifest.lineage());
+                        "no backup would remain in lineage " + manifest.lineage());
             }
             before.pass();
             if (!backups.complete(anchor)) {
@@ -72,10 +74,10 @@ public final class BackupDeleter {
         return removed;
     }
 
-    /// Removes segments of the log, the oldest first.
+    /// Deletes archive segments, oldest first.
     ///
-    /// @return those that were there and are gone now
-    /// @throws OperatorException [Failure#REFUSED] when the backup that is to stay is not there
+    /// @return the segments that were deleted
+    /// @throws OperatorException [Failure#REFUSED] if the backup to retain is missing
     public List<LogCatalog.Entry> remove(ChangeLog log, List<LogCatalog.Entry> unnecessary)
             throws IOException {
         var removed = new ArrayList<LogCatalog.Entry>();
@@ -86,7 +88,7 @@ public final class BackupDeleter {
             var anchor = anchors.get(entry.lineage());
             if (anchor == null || anchor.revision() < entry.last()) {
                 throw new IllegalArgumentException(
-                        "nothing makes %s unnecessary".formatted(entry.key()));
+                        "no retained backup supersedes %s".formatted(entry.key()));
             }
             before.pass();
             if (removed.size() % ANCHOR_EVERY == 0 && !backups.complete(anchor)) {
@@ -104,9 +106,10 @@ public final class BackupDeleter {
         return new OperatorException(
                 Failure.REFUSED,
                 ErrorCode.RETAINED_BACKUP_MISSING,
-                "backup %s, which was to stay, is not in the store".formatted(anchor.id()),
-                "%d older objects were removed before; nothing more is.".formatted(removed),
-                "quorate backup list -c %s; then take a new one: quorate backup now -c %s"
+                "pruning stopped: backup %s should be retained but is missing from the backup store"
+                        .formatted(anchor.id()),
+                "Pruning stopped after deleting %s.".formatted(Text.count(removed, "older object")),
+                "quorate backup list -c %s\nquorate backup now -c %s"
                         .formatted(backups.cluster(), backups.cluster()));
     }
 }

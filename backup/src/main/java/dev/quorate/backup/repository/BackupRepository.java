@@ -52,8 +52,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// The backups of one cluster in a store. Nothing is kept in memory or on this machine's disk: the
-/// store says all.
+/// Reads and writes the backups of one cluster in a store. The store is the only source of truth;
+/// nothing is cached.
 public final class BackupRepository {
     private final BackupStore store;
     private final RepositoryLayout layout;
@@ -67,14 +67,14 @@ public final class BackupRepository {
         this.ownership = new RepositoryOwnership(store, layout);
     }
 
-    /// Nothing is asked of the store yet, and closing it is left to the caller.
+    /// Does not contact the store. The caller closes the store.
     ///
-    /// @param cluster the name of the cluster, which is its folder in the store
+    /// @param cluster the cluster name, which is its folder in the store
     public static BackupRepository open(BackupStore store, String cluster) {
         return new BackupRepository(store, new RepositoryLayout(cluster), AgeIdentities.NONE);
     }
 
-    /// The same backups, for one who can open what is sealed for these identities.
+    /// Returns a copy that decrypts backups with these identities.
     public BackupRepository openedBy(AgeIdentities wanted) {
         return new BackupRepository(store, layout, wanted);
     }
@@ -83,76 +83,75 @@ public final class BackupRepository {
         return layout.cluster();
     }
 
-    /// Lists what there is. Data without a manifest is no backup.
+    /// Lists the backups. Data without a manifest is not a backup.
     public Catalog catalogue() throws IOException {
         return new CatalogReader(store, layout).read();
     }
 
-    /// Whose backups these are; empty when nobody has claimed the folder.
+    /// Reads `cluster.json`. Returns empty if no cluster has claimed the repository.
     ///
-    /// @throws OperatorException [Failure#MISMATCH] when `cluster.json` cannot be read
+    /// @throws OperatorException [Failure#MISMATCH] if `cluster.json` cannot be read
     public Optional<ClusterManifest.Found> card() throws IOException {
         return ownership.card();
     }
 
-    /// Who signs here, for one who has only the store's word for it; nobody where the card does not
-    /// say so.
+    /// Returns the key that signed `cluster.json`, if any. Only the store attests to this key.
     public Optional<VerifyingKey> namedSigner() throws IOException {
         return ownership.namedSigner();
     }
 
-    /// The member that is all of the cluster, as the holder of this key wrote when it was backed up
-    /// last; empty where it has others, or nobody knows.
+    /// Returns the only member of a single-member cluster, according to a trusted `cluster.json`.
+    /// Returns empty for larger clusters or if unknown.
     public Optional<MemberId> onlyMember(VerifyingKey trusted) throws IOException {
         return ownership.onlyMember(trusted);
     }
 
-    /// The cluster's specification as YAML, as the holder of this key wrote it when it was backed
-    /// up last; empty where nobody knows.
+    /// Returns the spec YAML as of the last backup, or empty if there is no trusted `cluster.json`.
     public Optional<String> specification(VerifyingKey trusted) throws IOException {
         return ownership.specification(trusted);
     }
 
-    /// `cluster.json` when the holder of this key did not write it.
+    /// Reports `cluster.json` if it is unreadable or not signed by the trusted key.
     public Optional<Unreadable> strangeCard(VerifyingKey trusted) throws IOException {
         return ownership.strangeCard(trusted);
     }
 
-    /// Makes the folder this cluster's, or brings what it says up to date.
+    /// Claims the repository for this cluster, or updates `cluster.json`.
     ///
-    /// @return the card that was replaced although it was not ours
-    /// @throws OperatorException as [#refuseOthers]
+    /// @return the untrusted `cluster.json` that was replaced, if any
+    /// @throws OperatorException see [#refuseOthers]
     public Optional<Unreadable> claim(ClusterManifest card, SigningKey key)
             throws IOException, InterruptedException {
         return ownership.claim(card, key);
     }
 
-    /// Keeps clusters of one name apart.
+    /// Checks that the repository does not belong to another cluster with the same name.
     ///
-    /// @param own the key of the cluster
-    /// @return the card when it is not ours, in a folder that is ours all the same
-    /// @throws OperatorException [Failure#REFUSED] when the folder is another cluster's,
-    ///   [Failure#MISMATCH] when nothing in it says whose it is
+    /// @param own the cluster's key
+    /// @return the problem with `cluster.json`, if it is untrusted although the repository is this
+    ///   cluster's
+    /// @throws OperatorException [Failure#REFUSED] if another cluster owns the repository,
+    ///   [Failure#MISMATCH] if the owner cannot be determined
     public Optional<Unreadable> refuseOthers(String uid, VerifyingKey own) throws IOException {
         return ownership.refuseOthers(uid, own);
     }
 
-    /// Keeps what the manager itself is made of beside the backups, for the recovery recipients
-    /// alone.
+    /// Stores the cluster's state and keys next to the backups, encrypted for the recovery
+    /// recipients only.
     ///
     /// @param recipients at least one
-    /// @return what a person should know: why what is stored may not be up to date
+    /// @return a warning if the stored escrow may be out of date
     public Optional<String> keepEscrow(FileClusterState home, AgeRecipients recipients)
             throws IOException, InterruptedException {
         return new Escrow(store, layout).keep(home, recipients);
     }
 
-    /// `escrow.age` when it is not what the manager of this home has stored there.
+    /// Reports `escrow.age` if it differs from the last upload from this state directory.
     public Optional<Unreadable> strangeEscrow(FileClusterState home) throws IOException {
         return new Escrow(store, layout).strange(home);
     }
 
-    /// Records how a lineage began; what is recorded already stays.
+    /// Records the start of a lineage. An existing record is not changed.
     public void openLineage(LineageManifest card, SigningKey key)
             throws IOException, InterruptedException {
         store.put(
@@ -161,26 +160,26 @@ public final class BackupRepository {
                 PutCondition.IF_ABSENT);
     }
 
-    /// The histories that are recorded here.
+    /// Reads the recorded lineages.
     ///
-    /// @param trusted whose records count
+    /// @param trusted the key that must have signed each lineage manifest
     public Lineages lineages(VerifyingKey trusted) throws IOException {
         return Lineages.read(store, layout, trusted);
     }
 
-    /// The archive of the changes beside them.
+    /// Returns the archive in the same repository.
     ///
-    /// @param trusted whose segments count
+    /// @param trusted the key that must have signed each segment
     public ChangeLog log(VerifyingKey trusted) {
         return ChangeLog.open(store, cluster(), trusted);
     }
 
-    /// Brings the file of a backup onto this machine: unpacked, with etcd's trailer, as `etcdutl
-    /// snapshot restore` takes it. It appears under its name when it is proven `sound`.
+    /// Downloads a snapshot in the form that `etcdutl snapshot restore` accepts: uncompressed, with
+    /// etcd's trailer. The target file appears only after it passes the `structure` check.
     ///
-    /// @param target must not exist; its directory must
-    /// @throws OperatorException [Failure#MISMATCH] when anything differs from the manifest,
-    ///   [Failure#WRONG_KEY] when it is sealed and no identity here opens it
+    /// @param target a path that does not exist, in a directory that does
+    /// @throws OperatorException [Failure#MISMATCH] if the data does not match the manifest,
+    ///   [Failure#WRONG_KEY] if no identity can decrypt it
     public void fetch(Manifest manifest, Path target, TransferListener listener)
             throws IOException, InterruptedException {
         requireOpenable(manifest);
@@ -197,14 +196,14 @@ public final class BackupRepository {
             if (damage.isPresent()) {
                 throw damage.get().exception(manifest.id(), layout.cluster(), standIn(manifest));
             }
-            // Not an atomic move: that would replace what somebody has put there meanwhile.
+            // An atomic move would overwrite a file that was created in the meantime.
             Files.move(partial, target);
         } finally {
             Files.deleteIfExists(partial);
         }
     }
 
-    /// The newest other one that the same key signed, and that nothing is known against.
+    /// Returns the newest other backup that has the same signer and no known problems.
     private Optional<BackupId> standIn(Manifest damaged) {
         try {
             var all = catalogue();
@@ -217,7 +216,7 @@ public final class BackupRepository {
                                     : Optional.empty())
                     .map(Backup::id);
         } catch (IOException | OperatorException away) {
-            // The damage is what matters.
+            // Do not let this failure hide the corruption error.
             return Optional.empty();
         }
     }
@@ -233,27 +232,25 @@ public final class BackupRepository {
         }
     }
 
-    /// Sees to it that a backup can be opened, before any of it is read.
+    /// Checks that a backup can be decrypted, before any of it is downloaded.
     ///
-    /// @throws OperatorException [Failure#WRONG_KEY] when it is sealed and no identity here opens
-    ///   it
+    /// @throws OperatorException [Failure#WRONG_KEY] if no identity can decrypt it
     public void requireOpenable(Manifest manifest) {
         if (manifest.seal().isPresent()) {
             new KeyCheckValue(manifest, layout.cluster()).require(identities);
         }
     }
 
-    /// Whether more than the stored bytes of a backup can be looked at here.
+    /// Returns whether the backup is unencrypted or an identity is available.
     public boolean openable(Manifest manifest) {
         return manifest.seal().isEmpty() || identities.any();
     }
 
-    /// Looks whether a backup is what its manifest says.
+    /// Checks a backup against its manifest.
     ///
-    /// @param level [VerificationLevel#CHECKSUM] reads it back; [VerificationLevel#STRUCTURE] also
-    ///   walks through the file, which is unpacked into scratch for that, and opened before when it
-    ///   is sealed
-    /// @return what is wrong; empty when the level is earned
+    /// @param level [VerificationLevel#CHECKSUM] reads the object; [VerificationLevel#STRUCTURE]
+    ///   also decodes it into the scratch directory and checks the database file
+    /// @return the corruption found, if any
     public Optional<Damage> inspect(
             Manifest manifest,
             VerificationLevel level,
@@ -263,13 +260,14 @@ public final class BackupRepository {
         return inspect(manifest, level, scratch, listener, _ -> {});
     }
 
-    /// Looks at a file that is proven sound. It is deleted afterwards.
+    /// An additional check of a snapshot file that passed the `structure` check. The file is
+    /// deleted afterward.
     @FunctionalInterface
     public interface CloserLook {
         void at(Path file) throws IOException, InterruptedException;
     }
 
-    /// The same, with a closer look at what is sound.
+    /// Checks a backup against its manifest, then runs an additional check on the intact file.
     public Optional<Damage> inspect(
             Manifest manifest,
             VerificationLevel level,
@@ -305,7 +303,7 @@ public final class BackupRepository {
         }
     }
 
-    /// Keeps what a look at a backup found.
+    /// Stores the result of a verification.
     public void record(VerificationRecord proof, SigningKey key)
             throws IOException, InterruptedException {
         store.put(
@@ -314,26 +312,26 @@ public final class BackupRepository {
                 PutCondition.IF_ABSENT);
     }
 
-    /// Proofs and drills that the holder of this key did not put where they are.
+    /// Returns the verification and drill records that are untrusted, invalid or misplaced.
     public List<Unreadable> strangeProofs(VerifyingKey trusted) throws IOException {
         return new UntrustedRecords(store, layout, trusted).in(layout.proofs());
     }
 
-    /// The same, of one backup.
+    /// Returns the verification records of one backup that are untrusted, invalid or misplaced.
     public List<Unreadable> strangeProofs(VerifyingKey trusted, Manifest of) throws IOException {
         return new UntrustedRecords(store, layout, trusted)
                 .in(layout.proofs(of.lineage(), of.id()));
     }
 
-    /// Whether there is such a backup now. A listing may be older than that.
+    /// Checks directly whether the manifest exists, because listings can be stale.
     public boolean published(Manifest manifest) throws IOException {
         return store.find(layout.manifest(manifest.lineage(), manifest.id())).isPresent();
     }
 
-    /// Keeps a backup whatever the rules of retention say. Doing it again does no harm.
+    /// Exempts a backup from retention. This is idempotent.
     ///
-    /// @param reason for the one who finds it
-    /// @throws OperatorException [Failure#NOT_FOUND] when it was removed since it was listed
+    /// @param reason a note for other operators
+    /// @throws OperatorException [Failure#NOT_FOUND] if the backup was deleted after it was listed
     public void hold(Manifest manifest, String reason, SigningKey key)
             throws IOException, InterruptedException {
         var content =
@@ -345,24 +343,26 @@ public final class BackupRepository {
             throw new OperatorException(
                     Failure.NOT_FOUND,
                     ErrorCode.BACKUP_REMOVED,
-                    "backup %s was removed while it was to be held".formatted(manifest.id()),
+                    "cannot hold backup %s: it was deleted in the meantime"
+                            .formatted(manifest.id()),
                     "No other backup was changed.",
-                    "hold one that is there: quorate backup list -c " + layout.cluster());
+                    "quorate backup list -c %s  # choose another backup"
+                            .formatted(layout.cluster()));
         }
     }
 
-    /// Leaves a backup to the rules of retention again.
+    /// Removes the hold, so that retention applies to the backup again.
     ///
-    /// @return whether there was a hold, whoever put it there
+    /// @return whether a hold existed, trusted or not
     public boolean release(Manifest manifest) throws IOException {
         var held = store.find(holdKey(manifest)).isPresent();
         store.delete(holdKey(manifest));
         return held;
     }
 
-    /// Whether it is held now. A listing may be older than that.
+    /// Checks directly whether the backup is held, because listings can be stale.
     ///
-    /// @param owner who signed the backup
+    /// @param owner the key that signed the backup
     public boolean held(Manifest manifest, VerifyingKey owner) throws IOException {
         var key = holdKey(manifest);
         return store.find(key).isPresent()
@@ -373,12 +373,13 @@ public final class BackupRepository {
         return layout.part(manifest.lineage(), manifest.id(), RepositoryLayout.HOLD);
     }
 
-    /// Whether manifest and data are there now.
+    /// Checks whether both the manifest and the data exist.
     boolean complete(Manifest manifest) throws IOException {
         return published(manifest) && store.find(layout.data(manifest)).isPresent();
     }
 
-    /// Deletes a backup: its manifest first, so that what is left after a crash is no backup.
+    /// Deletes a backup. The manifest is deleted first, so that a crash cannot leave a listed
+    /// backup without data.
     public void delete(Manifest manifest) throws IOException {
         store.delete(layout.manifest(manifest.lineage(), manifest.id()));
         store.delete(layout.data(manifest));
@@ -391,15 +392,16 @@ public final class BackupRepository {
         }
     }
 
-    /// Deletes data that has had no manifest for long enough not to be of a backup under way.
+    /// Deletes data objects that have no manifest and are too old to belong to a backup in
+    /// progress.
     ///
-    /// @param before only what was written before
-    /// @return the bytes that were freed
+    /// @param before only objects written before this time are deleted
+    /// @return the number of bytes freed
     public long deleteOrphans(List<Catalog.Orphan> orphans, Instant before) throws IOException {
         long freed = 0;
         for (var orphan : orphans) {
             var place = RepositoryLayout.place(orphan.data(), layout.snapshots()).orElseThrow();
-            // The listing may be late: the manifest may have come, the data may have gone.
+            // The listing can be stale: the manifest may exist by now, or the data may be deleted.
             if (orphan.modified().isBefore(before)
                     && store.find(layout.manifest(place.lineage(), place.id())).isEmpty()
                     && store.find(orphan.data()).isPresent()) {
@@ -410,7 +412,7 @@ public final class BackupRepository {
         return freed;
     }
 
-    /// Where a backup lies below the address of the store.
+    /// Returns the folder of a backup, relative to the store address.
     public String location(Manifest manifest) {
         var key = layout.manifest(manifest.lineage(), manifest.id()).text();
         return key.substring(0, key.lastIndexOf('/') + 1);

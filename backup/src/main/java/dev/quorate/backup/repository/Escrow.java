@@ -36,14 +36,13 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
-/// `escrow.age`: what a manager has of a cluster that no store has in the clear, so that it can be
-/// brought back when its machine is lost: who it is to the members, specification, authorities with
-/// their keys, the signing key, the keys of chains, and its records. A tar, encrypted for the
-/// recovery recipients alone.
+/// Maintains `escrow.age`, which allows the state directory to be recovered if its machine is lost.
+/// It is a tar file, encrypted for the recovery recipients only, with the manager identity, spec,
+/// CAs and their keys, signing key, chain keys and records.
 final class Escrow {
     private static final String RECORDS = "records";
 
-    /// Everything else is made anew, or is of the machine.
+    /// All other files can be re-created or are specific to the machine.
     private static final List<String> PARTS =
             List.of("cluster.yaml", "record.json", "pki", "chains", RECORDS);
 
@@ -57,10 +56,11 @@ final class Escrow {
         this.layout = layout;
     }
 
-    /// What this manager has stored last. Nobody here can open it, and it is not signed.
+    /// Identifies the last upload. The escrow is unsigned and cannot be decrypted here, so its
+    /// digests are stored locally.
     ///
-    /// @param content digest of what it was made of
-    /// @param sealed of the object
+    /// @param content the digest of the plaintext and the recipients
+    /// @param sealed the digest of the encrypted object
     private record Mark(String content, ContentDigest sealed) {
         private static Path file(FileClusterState home) {
             return home.directory().resolve("escrow.sha256");
@@ -92,11 +92,11 @@ final class Escrow {
         }
     }
 
-    /// Stores it when anything in it has changed since, or the recipients have, or somebody has put
-    /// something else there. One that is stored may be the last copy of what this manager has lost,
-    /// and nobody here can open it: without the keys of both authorities none is replaced.
+    /// Uploads the escrow if its content or recipients changed, or if the stored object was
+    /// replaced. An existing escrow is not overwritten while either CA key is unavailable locally,
+    /// because it may hold the last copy.
     ///
-    /// @return what a person should know: why it may not be up to date
+    /// @return a warning if the stored escrow may be out of date
     Optional<String> keep(FileClusterState home, AgeRecipients recipients)
             throws IOException, InterruptedException {
         var content = tar(home);
@@ -109,7 +109,8 @@ final class Escrow {
         var lost = stored ? lost(ClusterPki.open(home.pki())) : Optional.<String>empty();
         if (lost.isPresent()) {
             return lost.map(problem ->
-                    "escrow.age was left as it is, since it may be the last copy: " + problem);
+                    "escrow.age was not updated because it may hold the last copy of a CA key: "
+                            + problem);
         }
         var sealed = new ByteArrayOutputStream();
         try (var out = recipients.seal(sealed)) {
@@ -119,28 +120,31 @@ final class Escrow {
         var sha256 = Sha256.newDigest();
         sha256.update(bytes);
         var mark = new Mark(digest, ContentDigest.of(sha256, bytes.length));
-        // Whoever looks meanwhile, or after a crash, is not to take the new one for a stranger's.
+        // Clear the digests first, so that a concurrent check or a crash does not make the new
+        // object look foreign.
         Mark.forget(home);
         store.put(layout.escrow(), ObjectSource.of(bytes), PutCondition.ALWAYS);
         mark.write(home);
         return gives(mark.sealed())
                 ? Optional.empty()
-                : Optional.of("the store does not give back escrow.age as it was stored");
+                : Optional.of("escrow.age failed the read-back check after upload");
     }
 
-    /// What is there, when it is not what this manager has stored last. One that is gone is stored
-    /// again with the next backup.
+    /// Reports the stored escrow if it differs from the last upload. A missing escrow is not
+    /// reported, because the next backup uploads it again.
     Optional<Unreadable> strange(FileClusterState home) throws IOException {
         var last = Mark.read(home);
         if (last.isEmpty()
                 || gives(last.get().sealed())
                 || store.find(layout.escrow()).isEmpty()
-                // A backup has replaced it meanwhile.
+                // A concurrent backup replaced the escrow.
                 || !Mark.read(home).equals(last)) {
             return Optional.empty();
         }
         return Optional.of(
-                new Unreadable(layout.escrow(), "it is not what this manager has stored there"));
+                new Unreadable(
+                        layout.escrow(),
+                        "differs from the escrow that this manager last uploaded"));
     }
 
     private boolean gives(ContentDigest stored) throws IOException {
@@ -206,7 +210,8 @@ final class Escrow {
         tar.closeArchiveEntry();
     }
 
-    /// Which version of a pair is the current one is told by a link.
+    /// Lists the files to include. Symbolic links are included because they select the current
+    /// version of each key pair.
     private static List<Path> files(Path home) throws IOException {
         var files = new ArrayList<Path>();
         for (var part : PARTS) {
@@ -237,8 +242,8 @@ final class Escrow {
         return files;
     }
 
-    /// The daemon writes its records meanwhile, and holds come and go among them. Keys do not:
-    /// without one of them, this would not bring the manager back.
+    /// Tolerates records and temporary files that disappear, since the daemon changes records and
+    /// locks concurrently. Any other missing file is an error, because recovery needs every key.
     private static void requirePassing(Path home, Path file, IOException problem)
             throws IOException {
         if (!(problem instanceof NoSuchFileException)

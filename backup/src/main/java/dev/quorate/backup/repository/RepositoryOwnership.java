@@ -24,8 +24,8 @@ import java.nio.file.NoSuchFileException;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Whose folder of a store it is, and what its card says of them; see the methods of
-/// [BackupRepository].
+/// Determines which cluster owns a repository and reads its `cluster.json`. The methods are
+/// documented in [BackupRepository].
 record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
     Optional<ClusterManifest.Found> card() throws IOException {
         try {
@@ -41,7 +41,7 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
         return ClusterManifest.read(SmallObject.read(store, layout.card()));
     }
 
-    /// For those to whom a card that cannot be read is none.
+    /// Treats an unreadable `cluster.json` as missing.
     private Optional<ClusterManifest.Found> readableCard() throws IOException {
         try {
             return Optional.of(readCard());
@@ -76,13 +76,13 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
         try {
             return readCard()
                     .signing()
-                    .problem("it", trusted)
+                    .problem("the cluster manifest", trusted)
                     .map(problem -> new Unreadable(layout.card(), problem));
         } catch (NoSuchFileException none) {
             return Optional.empty();
         } catch (DocumentException | UnreadableException damaged) {
             return Optional.of(
-                    new Unreadable(layout.card(), "it cannot be read: " + damaged.getMessage()));
+                    new Unreadable(layout.card(), "cannot be read: " + damaged.getMessage()));
         }
     }
 
@@ -92,7 +92,7 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
         var strange = refuseOthers(card.uid(), key.verifyingKey());
         if (store.find(layout.card()).isEmpty()) {
             store.put(layout.card(), content, PutCondition.IF_ABSENT);
-            // Another cluster may have been faster.
+            // Another cluster may have claimed the repository first.
             strange = refuseOthers(card.uid(), key.verifyingKey());
         }
         if (strange.isPresent() || !card().orElseThrow().card().saysTheSameAs(card)) {
@@ -101,8 +101,8 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
         return strange;
     }
 
-    /// Whoever may write to the store can put any card there, so a card that is not ours decides
-    /// only where no backup is ours. Where there is no card, the backups say whose they are.
+    /// Anyone with write access can replace `cluster.json`, so an untrusted one decides ownership
+    /// only if no backup is signed by this cluster. Without `cluster.json`, the backups decide.
     Optional<Unreadable> refuseOthers(String uid, VerifyingKey own) throws IOException {
         var strange = strangeCard(own);
         if (strange.isPresent() || store.find(layout.card()).isEmpty()) {
@@ -122,10 +122,10 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
         throw new OperatorException(
                 Failure.REFUSED,
                 ErrorCode.STORE_OF_ANOTHER_CLUSTER,
-                "the folder %s of the store holds the backups of another cluster: uid %s, not %s"
+                "folder %s in the backup store belongs to another cluster: UID %s, expected %s"
                         .formatted(layout.cluster(), other, uid),
                 "Nothing was changed.",
-                "give it another place: backup.store in a copy of its specification, then quorate cluster apply -c %s -f COPY; for one command --store file:///DIR or s3://BUCKET/PREFIX"
+                "set backup.store to another location in a copy of the spec\nquorate cluster apply -c %s -f COPY\nor, for a single command, pass --store file:///DIR or --store s3://BUCKET/PREFIX"
                         .formatted(layout.cluster()));
     }
 
@@ -133,11 +133,10 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
         return new OperatorException(
                 Failure.MISMATCH,
                 ErrorCode.STORE_DOCUMENT_DAMAGED,
-                "%s cannot be used: %s".formatted(layout.card(), damaged.getMessage()),
+                "cannot read %s: %s".formatted(layout.card(), damaged.getMessage()),
                 "Nothing was changed.",
-                "put the object back from a copy or an older version of it; backups do not need it:"
-                        + " quorate backup list -c "
-                        + layout.cluster(),
+                "restore the object from a copy or an earlier version\nquorate backup list -c %s  # the backups are usable without it"
+                        .formatted(layout.cluster()),
                 damaged);
     }
 }

@@ -32,8 +32,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// Reads the data of one backup back, in memory that does not grow with it, and holds it against
-/// its manifest.
+/// Streams the data of one backup from the store, using constant memory, and checks it against the
+/// manifest.
 final class SnapshotDecoder {
     private static final int COPY_BYTES = 64 << 10;
 
@@ -42,7 +42,7 @@ final class SnapshotDecoder {
     private final Manifest manifest;
     private final AgeIdentities identities;
 
-    /// @param identities that open the object where it is sealed
+    /// @param identities used if the backup is encrypted
     SnapshotDecoder(
             BackupStore store,
             RepositoryLayout layout,
@@ -54,14 +54,14 @@ final class SnapshotDecoder {
         this.identities = identities;
     }
 
-    /// No more than tells that it is too long: a store may give without end.
+    /// Reads at most one byte past the expected size, because a store could return unlimited data.
     private DigestingInput stored(TransferListener listener) throws IOException {
         return new DigestingInput(
                 ByteStreams.limit(StoredInput.open(store, data, 0), manifest.stored().bytes() + 1),
                 listener);
     }
 
-    /// Reads the stored object and compares its digest, which takes no identity.
+    /// Checks the digest of the stored object, which needs no identity.
     Optional<Damage> compareStored(TransferListener listener) throws IOException {
         try (var stored = stored(listener)) {
             var there = stored.drain();
@@ -69,15 +69,15 @@ final class SnapshotDecoder {
                     ? Optional.empty()
                     : Optional.of(Damage.of(data, difference(there, manifest.stored())));
         } catch (NoSuchFileException gone) {
-            return Optional.of(Damage.of(data, "the object is gone"));
+            return Optional.of(Damage.of(data, "object not found"));
         } catch (UnreadableException lost) {
-            return Optional.of(Damage.of(data, "it cannot be read: " + lost.getMessage()));
+            return Optional.of(Damage.of(data, "cannot be read: " + lost.getMessage()));
         }
     }
 
-    /// Unpacks the stored object into a sink.
+    /// Decrypts and decompresses the stored object into a sink.
     ///
-    /// @return what is wrong; what went to the sink is then to be thrown away
+    /// @return the corruption found, in which case the caller must discard the output
     Optional<Damage> copy(OutputStream sink, TransferListener listener) throws IOException {
         var raw = new DigestingOutput(sink::write);
         try (var stored = stored(listener)) {
@@ -93,19 +93,19 @@ final class SnapshotDecoder {
             return broken.or(() -> unpackedOtherwise(raw.digest()))
                     .map(problem -> Damage.of(data, problem));
         } catch (NoSuchFileException gone) {
-            return Optional.of(Damage.of(data, "the object is gone"));
+            return Optional.of(Damage.of(data, "object not found"));
         } catch (UnreadableException lost) {
-            return Optional.of(Damage.of(data, "it cannot be read: " + lost.getMessage()));
+            return Optional.of(Damage.of(data, "cannot be read: " + lost.getMessage()));
         }
     }
 
     private Optional<String> unpackedOtherwise(ContentDigest unpacked) {
         return unpacked.equals(manifest.raw())
                 ? Optional.empty()
-                : Optional.of("unpacked, " + difference(unpacked, manifest.raw()));
+                : Optional.of("after decompression, " + difference(unpacked, manifest.raw()));
     }
 
-    /// @return why it cannot be unpacked
+    /// @return why decoding failed, if it did
     private Optional<String> unpack(DigestingInput stored, OutputStream sink) throws IOException {
         var buffer = new byte[COPY_BYTES];
         long bytes = 0;
@@ -115,7 +115,7 @@ final class SnapshotDecoder {
                 bytes += read;
                 if (bytes > manifest.raw().bytes()) {
                     return Optional.of(
-                            "it unpacks to more than the %d bytes of the manifest"
+                            "uncompressed data is larger than the %d bytes in the manifest"
                                     .formatted(manifest.raw().bytes()));
                 }
                 sink.write(buffer, 0, read);
@@ -123,10 +123,10 @@ final class SnapshotDecoder {
             }
             return bytes == manifest.raw().bytes()
                     ? Optional.empty()
-                    : Optional.of("unpacked, " + truncated(bytes, manifest.raw()));
+                    : Optional.of("after decompression, " + truncated(bytes, manifest.raw()));
         } catch (ZstdIOException | DecryptionException malformed) {
             return Optional.of(
-                    "it cannot be unpacked: %s, before byte %d"
+                    "decoding failed: %s, before byte %d"
                             .formatted(malformed.getMessage(), stored.bytes()));
         }
     }
@@ -140,18 +140,18 @@ final class SnapshotDecoder {
             return truncated(found.bytes(), expected);
         }
         return found.bytes() > expected.bytes()
-                ? "it is corrupt: it has more than the %d bytes that the manifest says"
+                ? "data is corrupt: larger than the %d bytes in the manifest"
                         .formatted(expected.bytes())
-                : "it is corrupt: its sha256 is %s, the manifest says %s"
+                : "data is corrupt: sha256 is %s, but the manifest says %s"
                         .formatted(found.sha256(), expected.sha256());
     }
 
     private static String truncated(long bytes, ContentDigest expected) {
-        return "it is truncated: %d of the %d bytes that the manifest says"
-                .formatted(bytes, expected.bytes());
+        return "data is truncated: %d of %d bytes".formatted(bytes, expected.bytes());
     }
 
-    /// Holds the structure and the figures of an unpacked file against the manifest.
+    /// Checks the structure of a decoded snapshot file and compares its statistics with the
+    /// manifest.
     Optional<Damage> inspect(Path file) throws IOException, InterruptedException {
         try (var snapshot = SnapshotFile.open(file)) {
             return switch (snapshot.verify(TrailerRule.REQUIRED)) {
@@ -180,7 +180,7 @@ final class SnapshotDecoder {
                 : Optional.of(
                         Damage.of(
                                 data,
-                                "it holds revision %d (compacted at %d), %d keys, HashKV %d; the manifest says %d (%d), %d, %d"
+                                "snapshot has revision %d, compact revision %d, key count %d and HashKV %d, but the manifest says %d, %d, %d and %d"
                                         .formatted(
                                                 report.revision(),
                                                 report.compactRevision(),
@@ -192,7 +192,7 @@ final class SnapshotDecoder {
                                                 manifest.hashKv())));
     }
 
-    /// Keeps a stream from being closed with the one around it.
+    /// Keeps the underlying stream open when the decompressor is closed.
     private static final class Unclosed extends FilterInputStream {
         Unclosed(InputStream in) {
             super(in);

@@ -22,10 +22,10 @@ import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
 
-/// Compresses a snapshot file, and seals it where it is to be sealed, while it is checked. It ends
-/// with the check, so that a store shows nothing of a file that is not sound.
+/// Compresses and optionally encrypts a snapshot file while another thread checks it. The upload
+/// completes only after the check passes, so a corrupt snapshot never appears in the store.
 final class SnapshotEncoder implements ObjectSource {
-    /// Level 1 is faster than the wire and within a few percent of the default's size.
+    /// Level 1 is faster than the network and within a few percent of the default level's size.
     private static final int COMPRESSION_LEVEL = 1;
 
     private static final int READ_BYTES = 1 << 20;
@@ -44,12 +44,12 @@ final class SnapshotEncoder implements ObjectSource {
         this.listener = listener;
     }
 
-    /// What is known of the file once it is packed.
+    /// Returns the check result. Valid after encoding.
     Checked checked() {
         return checked.orElseThrow();
     }
 
-    /// The checksum of all that was written, once it is packed.
+    /// Returns the checksum of the bytes sent. Valid after encoding.
     long sentCrc32c() {
         return sent.getValue();
     }
@@ -68,7 +68,7 @@ final class SnapshotEncoder implements ObjectSource {
                 pack(out, check);
             }
         } finally {
-            // Whoever is interrupted waits as well: the file goes once this has ended.
+            // Wait for the check even if interrupted, because the caller deletes the file next.
             var interrupted = Thread.interrupted();
             thread.interrupt();
             thread.join();
@@ -78,8 +78,9 @@ final class SnapshotEncoder implements ObjectSource {
         }
     }
 
-    /// The disk may give back other bytes than it took. It does not forge them, so a checksum is
-    /// enough: a second sha256 would be a fifth of a backup where the processor has none built in.
+    /// Compresses the file and checks that the disk returned the same bytes that were verified. A
+    /// CRC is enough to detect disk faults; a second SHA-256 would add 20% to the backup time on
+    /// CPUs without SHA instructions.
     private void pack(OutputStream out, FutureTask<Checked> check)
             throws IOException, InterruptedException {
         var buffer = new byte[READ_BYTES];
@@ -115,8 +116,9 @@ final class SnapshotEncoder implements ObjectSource {
         return new OperatorException(
                 Failure.MISMATCH,
                 ErrorCode.CHANGED_ON_DISK,
-                "this machine's disk does not give back the snapshot that it took",
-                "There is no new backup; older ones are as they were.",
-                "look after that disk, then: quorate backup now -c " + cluster);
+                "backup failed: the snapshot file changed on the local disk while it was being"
+                        + " uploaded",
+                "No backup was taken. Existing backups are unchanged.",
+                "check the disk that holds the state directory\nquorate backup now -c " + cluster);
     }
 }

@@ -33,8 +33,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/// Puts a snapshot file into the store: data, read back and compared, then the manifest. Killed
-/// anywhere before the last step, there is no backup.
+/// Uploads a snapshot file, reads it back, and then uploads the manifest. If the process is killed
+/// before the last step, no backup exists.
 public final class SnapshotUploader {
     private final BackupStore store;
     private final RepositoryLayout layout;
@@ -46,11 +46,11 @@ public final class SnapshotUploader {
         this.key = key;
     }
 
-    /// What is known of a snapshot file when it begins to be stored.
+    /// The metadata that is known before the upload starts.
     ///
-    /// @param revision that it seems to hold
-    /// @param recipients for whom it is to be sealed
-    /// @param check of the same file
+    /// @param revision the snapshot's revision, not yet verified
+    /// @param recipients the age recipients, or none for an unencrypted backup
+    /// @param check verifies the same file
     public record Draft(
             String clusterUid,
             LineageId lineage,
@@ -67,19 +67,19 @@ public final class SnapshotUploader {
         }
     }
 
-    /// Looks at a snapshot file while it is being packed. Nothing of it appears in the store
-    /// before.
+    /// Verifies a snapshot file during its upload. The object appears in the store only after the
+    /// check passes.
     @FunctionalInterface
     public interface Check {
-        /// Is called once, on a thread of its own.
+        /// Runs once, on its own thread.
         ///
-        /// @throws OperatorException when the file must not become a backup
+        /// @throws OperatorException if the file must not become a backup
         Checked run() throws IOException, InterruptedException;
     }
 
-    /// What a check found.
+    /// The result of a successful check.
     ///
-    /// @param report of a verification that found the file sound, with its trailer
+    /// @param report the verification report of the file, including its trailer
     public record Checked(SnapshotReport report, List<String> suspicions) {
         public Checked {
             suspicions = List.copyOf(suspicions);
@@ -90,12 +90,12 @@ public final class SnapshotUploader {
         }
     }
 
-    /// What publishing needs of the world around it.
+    /// The collaborators of an upload.
     ///
-    /// @param before is called before each effect on the store, and may throw
+    /// @param before called before each write to the store
     public record Surroundings(Gate before, InstantSource clock, TransferListener listener) {}
 
-    /// Asked before an effect.
+    /// A precondition that runs before a side effect and throws to prevent it.
     @FunctionalInterface
     public interface Gate {
         void pass() throws IOException;
@@ -106,7 +106,7 @@ public final class SnapshotUploader {
         var sealed = draft.recipients().any();
         var data = layout.data(draft.lineage(), draft.id(), sealed);
         around.before().pass();
-        around.listener().begun("checking and storing", Files.size(file));
+        around.listener().begun("checking and uploading", Files.size(file));
         var packing = new SnapshotEncoder(file, draft, layout.cluster(), around.listener());
         var stored = upload(data, packing);
         var difference = difference(data, packing, stored.bytes(), sealed, around.listener());
@@ -114,10 +114,9 @@ public final class SnapshotUploader {
             throw new OperatorException(
                     Failure.MISMATCH,
                     ErrorCode.UPLOAD_MISMATCH,
-                    "the store does not give back %s as it was stored: %s"
-                            .formatted(data, difference.get()),
-                    "It does not count as a backup; older ones are as they were.",
-                    "look after the store and this machine's disk, then: quorate backup now -c "
+                    "upload of %s failed the read-back check: %s".formatted(data, difference.get()),
+                    "No backup was taken. Existing backups are unchanged.",
+                    "check the backup store and the local disk\nquorate backup now -c "
                             + layout.cluster());
         }
         around.before().pass();
@@ -186,10 +185,10 @@ public final class SnapshotUploader {
         return new OperatorException(
                 Failure.FAILED,
                 ErrorCode.OBJECT_EXISTS,
-                "%s is there already, with other content: another manager writes to this place"
+                "cannot upload %s: the object already exists; another manager may be writing to this repository"
                         .formatted(object),
-                "What is there was left as it is.",
-                "let one manager alone back up this cluster, then: quorate backup now -c "
+                "The existing object was not changed.",
+                "make sure that only one manager backs up this cluster\nquorate backup now -c "
                         + layout.cluster());
     }
 }

@@ -9,13 +9,12 @@ import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.IOException;
 
-/// Opens the store that an address names.
+/// Opens a backup store by its address.
 public final class Stores {
     private Stores() {}
 
-    /// Opens a store to read from and to write to. Nothing is contacted yet; a directory that does
-    /// not exist is refused when it is used, since the address may be mistyped or a disk not
-    /// mounted.
+    /// Opens a store without contacting it. A directory that does not exist fails on first use,
+    /// because the address may be mistyped or a disk may not be mounted.
     public static BackupStore open(StoreAddress address) {
         return open(address, StoreSettings.DEFAULT);
     }
@@ -27,8 +26,9 @@ public final class Stores {
         };
     }
 
-    /// As [#open], but a missing directory is made (it alone, not what it lies in). A bucket is
-    /// never made: its region, encryption and lock are decisions of its owner.
+    /// Opens a store and creates its directory if necessary, but not the parent directories. A
+    /// bucket is never created, because its owner must choose the region, encryption and object
+    /// lock settings.
     public static BackupStore openOrCreate(StoreAddress address, StoreSettings settings)
             throws IOException {
         if (address instanceof StoreAddress.Directory(var path)) {

@@ -19,10 +19,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// Looks at backups again: who signed them, whether they are still what was stored, and whether
-/// they are what the cluster had.
+/// Verifies stored backups: their signatures, their integrity, and their HashKV against samples
+/// from the cluster.
 public final class BackupVerifier {
-    private static final Answer NO_LOG = new Answer.Unknown("no archive was looked at");
+    private static final Answer NO_LOG = new Answer.Unknown("the archive was not checked");
 
     private final BackupRepository backups;
     private final VerifyingKey trusted;
@@ -31,7 +31,7 @@ public final class BackupVerifier {
 
     private record Archive(ChangeLog log, LogCatalog catalogue) {}
 
-    /// @param trusted whose backups count
+    /// @param trusted the key that must have signed each backup
     public BackupVerifier(BackupRepository backups, VerifyingKey trusted, VerifyOptions looker) {
         this(backups, trusted, looker, Optional.empty());
     }
@@ -47,19 +47,19 @@ public final class BackupVerifier {
         this.archive = archive;
     }
 
-    /// The same with the archive, whose changes and samples show whether a backup is `true`.
+    /// Returns a copy that uses the archive's changes and samples to verify at level `hashkv`.
     public BackupVerifier with(ChangeLog log, LogCatalog catalogue) {
         return new BackupVerifier(
                 backups, trusted, looker, Optional.of(new Archive(log, catalogue)));
     }
 
-    /// @param level what is proven now; `damaged` also where members had other data at an earlier
-    ///   look, and this one did not find that they have the same
-    /// @param problem empty when nothing is wrong; of a backup that is not damaged, what one member
-    ///   says against it
-    /// @param note why no more is proven, when more was wanted
-    /// @param wrongChanges behind the backup, which itself is what members had; empty when nothing
-    ///   speaks against them alone
+    /// @param level the level reached; `corrupt` also if an earlier HashKV mismatch has not been
+    ///   cleared
+    /// @param problem the problem found; for a backup that is not corrupt, a mismatch with a single
+    ///   member
+    /// @param note why the requested level was not reached
+    /// @param wrongChanges the archived revisions that fail the HashKV check although the snapshot
+    ///   itself matches
     public record Verdict(
             Backup backup,
             VerificationLevel level,
@@ -80,15 +80,15 @@ public final class BackupVerifier {
     }
 
     /// @param wanted [VerificationLevel#CHECKSUM], [VerificationLevel#STRUCTURE] or
-    ///   [VerificationLevel#HASHKV]; of what is sealed, only the stored bytes can be looked at
-    ///   without an identity
+    ///   [VerificationLevel#HASHKV]; without an identity, an encrypted backup reaches only
+    ///   `checksum`
     public Verdict verify(
             Backup backup,
             VerificationLevel wanted,
             ScratchDirectory scratch,
             TransferListener listener)
             throws IOException, InterruptedException {
-        var stranger = backup.signing().problem("its manifest", trusted);
+        var stranger = backup.signing().problem("the manifest", trusted);
         if (stranger.isPresent()) {
             return new Verdict(backup, VerificationLevel.DAMAGED, stranger, Optional.empty());
         }
@@ -115,7 +115,8 @@ public final class BackupVerifier {
                             }
                         });
         if (damage.isPresent()) {
-            // What members had is not forgotten over it: the object may only be away for a while.
+            // Preserve an earlier HashKV mismatch, because the object may be only temporarily
+            // unavailable.
             return tell(
                     backup,
                     VerificationLevel.DAMAGED,
@@ -127,7 +128,7 @@ public final class BackupVerifier {
             var note =
                     openable
                             ? Optional.<String>empty()
-                            : Optional.of("it is encrypted, and no identity was given");
+                            : Optional.of("the backup is encrypted and no identity was given");
             return tell(
                     backup, VerificationLevel.CHECKSUM, Optional.empty(), Optional.empty(), note);
         }
@@ -161,7 +162,8 @@ public final class BackupVerifier {
         };
     }
 
-    /// It is told and not kept: a member that is damaged must not take good backups with it.
+    /// Reports a mismatch without recording it, so that one corrupt member cannot invalidate good
+    /// backups.
     private Verdict disputed(Backup backup, String problem)
             throws IOException, InterruptedException {
         var itself =
@@ -186,9 +188,11 @@ public final class BackupVerifier {
                         VerificationLevel.STRUCTURE,
                         Optional.empty(),
                         Optional.empty(),
-                        Optional.of("the changes behind it are not what members had"));
+                        Optional.of(
+                                "the archived changes after the snapshot do not match the members'"
+                                        + " HashKV"));
         var why =
-                "backup %s is what members had, and the changes behind it are not: %s"
+                "backup %s matches the members' HashKV, but the archived changes after it do not: %s"
                         .formatted(backup.id(), problem);
         return new Verdict(
                 backup,
@@ -227,7 +231,7 @@ public final class BackupVerifier {
         if (level.verified()
                 && level != VerificationLevel.HASHKV
                 && backup.contradiction().isPresent()) {
-            var why = note.map("; not this one: "::concat).orElse("");
+            var why = note.map("; HashKV was not checked this time: "::concat).orElse("");
             return new Verdict(
                     backup,
                     VerificationLevel.DAMAGED,

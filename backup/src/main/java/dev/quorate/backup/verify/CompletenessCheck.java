@@ -12,9 +12,9 @@ import dev.quorate.certs.VerifyingKey;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What a store lacks, or has too much, whatever each of its objects is in itself.
+/// Finds missing and unexpected objects in a repository, without checking their content.
 ///
-/// @param trusted whose backups count
+/// @param trusted the key that must have signed each backup
 record CompletenessCheck(
         Catalog backups, LogCatalog log, RecoveryWindow window, Known known, VerifyingKey trusted) {
     List<RepositoryProblem> problems() {
@@ -47,7 +47,7 @@ record CompletenessCheck(
         return problems;
     }
 
-    /// What the archive has gone on with ahead of its snapshot, and what lies before that.
+    /// Returns the revisions that cannot be restored until the pending base snapshot is stored.
     List<Hole> awaited() {
         return known.lateBase().stream()
                 .filter(due -> log.reached(due.lineage()) > due.kept())
@@ -61,7 +61,7 @@ record CompletenessCheck(
                 .toList();
     }
 
-    /// Why it is missing is recorded together with that snapshot.
+    /// Returns whether the gap will be recorded together with the pending base snapshot.
     private boolean awaited(Hole hole) {
         return known.lateBase()
                 .filter(due ->
@@ -71,7 +71,7 @@ record CompletenessCheck(
                 .isPresent();
     }
 
-    /// Between snapshots from before there was an archive, nothing is missing.
+    /// Revisions between snapshots taken before archiving started do not count as missing.
     private boolean archivedBefore(Hole hole) {
         return log.segments().stream()
                 .anyMatch(entry ->
@@ -94,19 +94,19 @@ record CompletenessCheck(
     private RepositoryProblem cutOff(Run run) {
         return new RepositoryProblem(
                 place(run.lineage()),
-                "segments before revision %d are missing, and nobody recorded why"
+                "segments before revision %d are missing, and no gap is recorded"
                         .formatted(run.first()),
                 window.lacking(
                         new Hole(
                                 run.lineage(),
                                 run.first() - 1,
                                 run.last(),
-                                List.of("what comes before is missing"))));
+                                List.of("earlier segments are missing"))));
     }
 
-    /// A chain starts from a snapshot. Retention records what it makes unreachable, and one that is
-    /// there, but damaged, forged or suspect, was not taken away. Where there is none at all, the
-    /// manager remembers whether it has taken any.
+    /// Reports a run whose base snapshot was deleted. Retention records a gap when it deletes one,
+    /// and a corrupt, untrusted or suspect snapshot is not missing. If the store has no snapshots
+    /// at all, the high watermark detects the loss instead.
     private List<RepositoryProblem> withoutSnapshot(Run run) {
         long reached =
                 backups.backups().stream()
@@ -121,7 +121,7 @@ record CompletenessCheck(
                         run.lineage(),
                         run.first(),
                         Math.min(run.last(), reached - 1),
-                        List.of("the snapshots before them are missing"));
+                        List.of("the base snapshot is missing"));
         if (backups.backups().isEmpty() || revisions.last() < revisions.first()) {
             return List.of();
         }
@@ -130,7 +130,7 @@ record CompletenessCheck(
                 .map(hole ->
                         new RepositoryProblem(
                                 place(hole.lineage()),
-                                "the snapshots before revision %d are missing, and nobody recorded why"
+                                "snapshots before revision %d are missing, and no gap is recorded"
                                         .formatted(hole.last() + 1),
                                 List.of(hole)))
                 .toList();
@@ -139,7 +139,7 @@ record CompletenessCheck(
     private static RepositoryProblem missing(Hole hole) {
         return new RepositoryProblem(
                 place(hole.lineage()),
-                "segments between revisions %d and %d are missing, and nobody recorded why"
+                "segments for revisions %d to %d are missing, and no gap is recorded"
                         .formatted(hole.first(), hole.last()),
                 List.of(hole));
     }
@@ -154,21 +154,19 @@ record CompletenessCheck(
                         problems.add(
                                 new RepositoryProblem(
                                         id.toString(),
-                                        "this manager took it, and the store does not have it: the"
-                                                + " store was set back, or it was deleted",
+                                        "this manager took the backup, but it is missing: it was"
+                                                + " deleted, or the backup store was rolled back",
                                         List.of())));
         known.highest()
                 .archived()
                 .ifPresent(mark -> {
                     long last = log.reached(mark.lineage());
                     if (last < mark.revision()) {
-                        var lost = "the end of the archive is gone";
+                        var lost = "the end of the archive is missing";
                         problems.add(
                                 new RepositoryProblem(
                                         place(mark.lineage()),
-                                        ("the archive had come to revision %d, and the store has it"
-                                                        + " up to %d: the store was set back, or"
-                                                        + " segments were deleted")
+                                        "the archive reached revision %d, but the backup store ends at %d: segments were deleted, or the store was rolled back"
                                                 .formatted(mark.revision(), last),
                                         window.lacking(
                                                 new Hole(

@@ -26,15 +26,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// Holds a snapshot and the changes behind it against what members of the living cluster said of
-/// their data when those changes were archived.
+/// Compares a snapshot plus its archived changes with the HashKV samples that members reported
+/// during archiving.
 final class HashKvVerifier {
     private final ChangeLog log;
     private final LogCatalog catalogue;
     private final ScratchDirectory scratch;
     private final Optional<MemberId> only;
 
-    /// @param only the member that is all of the cluster; empty where it may have others
+    /// @param only the member of a single-member cluster; empty if the cluster may have more
     HashKvVerifier(
             ChangeLog log,
             LogCatalog catalogue,
@@ -46,32 +46,32 @@ final class HashKvVerifier {
         this.only = only;
     }
 
-    /// What the comparison says.
+    /// The result of the comparison.
     sealed interface Answer {
         record Proven(Sampled sample) implements Answer {}
 
-        /// Snapshot and changes give other data than several members had.
+        /// The snapshot and changes differ from the samples of several members.
         record Contradicted(String problem, Sampled sample) implements Answer {}
 
-        /// They give other data than one member had, and nobody can tell which is damaged.
+        /// The snapshot and changes differ from one member's sample, so either side may be corrupt.
         record Disputed(String problem) implements Answer {}
 
-        /// There is nothing to compare with, or not all that is needed for it.
+        /// No comparable sample exists, or data needed for the comparison is unavailable.
         record Unknown(String why) implements Answer {}
     }
 
-    /// @param file of the snapshot, proven sound
+    /// @param file the snapshot file, which has passed the `structure` check
     Answer of(Manifest manifest, Path file) throws IOException, InterruptedException {
         var entry = nearest(manifest);
         if (entry.isEmpty()) {
-            return new Answer.Unknown("no member was asked for its HashKV after it");
+            return new Answer.Unknown("the archive has no HashKV sample for this snapshot");
         }
         try {
             return compare(manifest, file, marks(entry.get(), manifest));
         } catch (SegmentException | NoSuchFileException lost) {
-            // What is wrong with a segment is told where all of them are looked at.
+            // The segment check reports the details.
             return new Answer.Unknown(
-                    "a segment behind it cannot be read: %s".formatted(lost.getMessage()));
+                    "a segment after the snapshot cannot be read: %s".formatted(lost.getMessage()));
         } catch (OperatorException refused) {
             if (refused.failure() != Failure.WRONG_KEY) {
                 throw refused;
@@ -90,12 +90,12 @@ final class HashKvVerifier {
             return compare(rebuild, marks, manifest.source().member());
         } catch (RebuildException hole) {
             return new Answer.Unknown(
-                    "the changes up to revision %d are not all there: %s"
+                    "the archive is incomplete up to revision %d: %s"
                             .formatted(marks.getFirst().revision(), hole.getMessage()));
         }
     }
 
-    /// The segment with the first sample that covers all of the snapshot.
+    /// Returns the segment with the best sample at or after the snapshot's revision.
     private Optional<Entry> nearest(Manifest manifest) {
         return catalogue.segments().stream()
                 .filter(entry -> entry.lineage().equals(manifest.lineage()))
@@ -106,14 +106,14 @@ final class HashKvVerifier {
                                 telling(manifest.source().member())));
     }
 
-    /// What others say than the member that gave the snapshot comes first. The fewer changes are
-    /// between the two, the sooner it is compared.
+    /// Prefers samples from members other than the snapshot's source, then samples that need the
+    /// fewest changes replayed.
     private static Comparator<HashKvSample> telling(MemberId source) {
         return Comparator.comparing((HashKvSample mark) -> mark.member().equals(source))
                 .thenComparingLong(HashKvSample::revision);
     }
 
-    /// Of an encrypted segment with their hashes masked.
+    /// Returns the samples in the footer, which are masked for an encrypted segment.
     private static List<HashKvSample> listed(Entry entry) {
         return entry.segment().seal().map(EncryptionHeader::marks).orElse(entry.segment().marks());
     }
@@ -125,7 +125,7 @@ final class HashKvVerifier {
                 .min(telling(manifest.source().member()));
     }
 
-    /// The samples of all members at the revision of the nearest.
+    /// Returns the samples of all members at the revision of the best sample.
     private List<HashKvSample> marks(Entry entry, Manifest manifest) throws IOException {
         var marks = log.marks(entry, scratch);
         var nearest = first(marks, manifest).orElseThrow();
@@ -144,33 +144,36 @@ final class HashKvVerifier {
         }
         if (contradicting.isEmpty()) {
             if (agreed.isEmpty()) {
-                return new Answer.Unknown("what members said cannot be compared with it");
+                return new Answer.Unknown(
+                        "the HashKV samples are not comparable with the snapshot");
             }
             return vouched(agreed, source)
                     ? new Answer.Proven(sampled(agreed))
-                    : new Answer.Unknown("nobody but the member that gave it said the same");
+                    : new Answer.Unknown(
+                            "only the member that provided the snapshot confirmed its HashKV");
         }
         var told =
                 contradicting.stream()
                         .map(HashKvVerifier::contradiction)
                         .collect(Collectors.joining("; "));
         if (!agreed.isEmpty()) {
-            return new Answer.Disputed("members had different data: " + told);
+            return new Answer.Disputed("the members disagree with each other: " + told);
         }
         return contradicting.stream().map(HashKvSample::member).distinct().count() > 1
                 ? new Answer.Contradicted(told, sampled(contradicting))
-                : new Answer.Disputed("it or the only member that was asked is damaged: " + told);
+                : new Answer.Disputed(
+                        "either the backup or the only sampled member is corrupt: " + told);
     }
 
-    /// No member vouches alone for what it gave, where there are others.
+    /// The source member cannot confirm its own snapshot unless it is the only member.
     private boolean vouched(List<HashKvSample> agreed, MemberId source) {
         return only.equals(Optional.of(source))
                 || agreed.stream().anyMatch(mark -> !mark.member().equals(source));
     }
 
-    /// Without the hashes: proofs keep it in the clear, also of what is encrypted.
+    /// Omits the hashes, because verification records are not encrypted.
     private static String contradiction(HashKvSample mark) {
-        return "with the changes up to revision %d its HashKV is not that of member %s (compacted at %d)"
+        return "HashKV at revision %d does not match member %s (compact revision %d)"
                 .formatted(mark.revision(), mark.member(), mark.compactRevision());
     }
 

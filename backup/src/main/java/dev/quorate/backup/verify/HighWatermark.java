@@ -5,25 +5,25 @@ import dev.quorate.backup.format.LineageId;
 
 import java.util.Optional;
 
-/// How far a manager knows that the store had come. What is signed cannot be changed, but it can be
-/// taken away: a store that was set back to an earlier day is in itself as it should be.
+/// The newest backup and archived revision that this manager knows it stored. Signatures detect
+/// modification but not deletion: a store that was rolled back still looks consistent.
 ///
-/// @param backup the newest that this manager took
-/// @param archived how far its archive had come
-/// @param elsewhere how far it had come in the store used before, while this one got nothing yet:
-///   it may be a copy that is not complete
+/// @param backup the newest backup that this manager took
+/// @param archived the last revision that this manager archived
+/// @param elsewhere the last revision archived to the previous store, while this one has received
+///   nothing; this store may be an incomplete copy
 public record HighWatermark(
         Optional<BackupId> backup, Optional<Archived> archived, Optional<Elsewhere> elsewhere) {
     public static final HighWatermark NONE = new HighWatermark(Optional.empty(), Optional.empty());
 
-    /// That of a store that was always the only one.
+    /// Creates a watermark without a previous store.
     public HighWatermark(Optional<BackupId> backup, Optional<Archived> archived) {
         this(backup, archived, Optional.empty());
     }
 
-    /// @param revision the last one that the store has given back
+    /// @param revision the last revision that passed the read-back check
     public record Archived(LineageId lineage, long revision) {}
 
-    /// @param store which one, in words
+    /// @param store a description of the previous store
     public record Elsewhere(String store, Archived archived) {}
 }

@@ -11,7 +11,7 @@ import dev.quorate.backup.snapshot.mvcc.EventSource;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
-/// The changes of a log for the snapshot engine, segment by segment as the store gives them.
+/// Provides archived changes to the snapshot rebuild, downloading one segment at a time.
 record LogEventSource(
         ChangeLog log, LogCatalog catalogue, LineageId lineage, ScratchDirectory scratch)
         implements EventSource {

@@ -38,8 +38,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Looks at all that is stored of a cluster, or at a share of it, each time another one: backups,
-/// segments of the log, and whether anything is missing that this manager knows of.
+/// Verifies all or a rotating share of a cluster's backups and segments, and checks that no object
+/// known to this manager is missing.
 public final class RepositoryCheck {
     private final BackupRepository backups;
     private final ChangeLog log;
@@ -50,15 +50,14 @@ public final class RepositoryCheck {
     private final ScratchDirectory scratch;
     private final TransferListener listener;
 
-    /// What this manager knows without the store.
+    /// The local state that the check uses in addition to the store.
     ///
-    /// @param highest what must be in the store; see [HighWatermark]
-    /// @param turn a file of this manager's own that says which segments had their turn; empty for
-    ///   one who begins anew each time
-    /// @param home of a manager whose last backup went into this store; empty for others
-    /// @param chains the key of the encrypted chain of a lineage, [ChainKey#NONE] for one who does
-    ///   not continue it
-    /// @param lateBase the snapshot that its archive has begun ahead of, until that is stored
+    /// @param highest the data that the store must contain; see [HighWatermark]
+    /// @param turn the file that records the last verified segment; empty to always start at the
+    ///   first
+    /// @param home the cluster's state directory, if its last backup went to this store
+    /// @param chains the chain key of each lineage, or [ChainKey#NONE] if unavailable
+    /// @param lateBase the pending base snapshot, if any
     public record Known(
             HighWatermark highest,
             Optional<Path> turn,
@@ -71,9 +70,9 @@ public final class RepositoryCheck {
             this(highest, turn, Optional.empty(), _ -> ChainKey.NONE, Optional.empty());
         }
 
-        /// For one who keeps the turn among the records of the cluster, where it may write there.
+        /// Reads the local state. Progress is saved only if the state directory is writable.
         public static Known of(FileClusterState home, HighWatermark highest) throws IOException {
-            // The escrow that was stored last went with the last backup, wherever that is.
+            // The last escrow was uploaded to the same store as the last backup.
             var elsewhere =
                     LatestBackup.read(home)
                             .flatMap(latest -> BackupId.parse(latest.id()))
@@ -109,11 +108,11 @@ public final class RepositoryCheck {
         this.listener = listener;
     }
 
-    /// Looks at as much of what is stored as a share of its bytes: what was not looked at for
-    /// longest comes first.
+    /// Verifies a share of the stored bytes, starting with the objects that were checked least
+    /// recently.
     ///
     /// @param percent 1 to 100
-    /// @param level what backups are looked at for, see [BackupVerifier#verify]
+    /// @param level the level for backups; see [BackupVerifier#verify]
     public VerificationReport run(int percent, VerificationLevel level)
             throws IOException, InterruptedException {
         var stored = backups.catalogue();
@@ -156,7 +155,7 @@ public final class RepositoryCheck {
                 good(stored, verdicts));
     }
 
-    /// Looks at one backup alone.
+    /// Verifies a single backup.
     public VerificationReport one(Backup backup, VerificationLevel level)
             throws IOException, InterruptedException {
         var stored = backups.catalogue();
@@ -179,8 +178,8 @@ public final class RepositoryCheck {
                 good(stored, verdicts));
     }
 
-    /// What others put there says of its size and age what they like. Nothing of it is read, so it
-    /// is told each time and takes nobody's turn.
+    /// Selects the backups to verify. Untrusted backups can claim any size and age, so they do not
+    /// count toward the share. They are reported every time, without reading their data.
     private List<Backup> due(Catalog catalogue, int percent) {
         var due =
                 VerificationSampler.first(
@@ -211,8 +210,8 @@ public final class RepositoryCheck {
         return VerificationSampler.first(turned, entry -> entry.segment().objectBytes(), percent);
     }
 
-    /// What was found damaged is looked at each time until it is whole or gone: its turn comes
-    /// again only days later, and the restore window still promises what it holds.
+    /// Adds the segments that were corrupt last time. Their regular turn could be days away, and
+    /// the recovery window still includes their revisions.
     private List<Entry> withDamaged(List<Entry> due, LogCatalog segments) throws IOException {
         var damaged = damagedBefore();
         return Stream.concat(
@@ -230,9 +229,9 @@ public final class RepositoryCheck {
                 : Set.of();
     }
 
-    /// What somebody else has found meanwhile stays.
+    /// Saves the list of corrupt segments, preserving entries that a concurrent check added.
     ///
-    /// @param read all that was looked at now
+    /// @param read the segments checked in this run
     private void rememberDamaged(Set<Entry> damaged, List<Entry> read, LogCatalog segments)
             throws IOException {
         var before = damagedBefore();
@@ -255,11 +254,11 @@ public final class RepositoryCheck {
         }
     }
 
-    /// Only of the store that the last backup went into: another one may hold a sound copy.
+    /// Applies only to the store of the last backup, because another store may have an intact copy.
     private Optional<Path> damagedFile() {
         return known.turn()
                 .filter(_ -> known.highest().backup().isPresent())
-                .map(turn -> turn.resolveSibling("damaged-segments"));
+                .map(turn -> turn.resolveSibling("corrupt-segments"));
     }
 
     private void rememberTurn(List<Entry> entries, int percent) throws IOException {
@@ -271,8 +270,8 @@ public final class RepositoryCheck {
         }
     }
 
-    /// Backups are removed by the rules of retention while others are read. A good one that came
-    /// after them stays then; without any, their loss is to be told.
+    /// Drops the failures of backups that retention deleted during the check. Retention always
+    /// leaves a newer usable backup, so without one the loss is still reported.
     private List<Verdict> withoutRemoved(List<Verdict> verdicts) throws IOException {
         if (verdicts.stream().allMatch(Verdict::ok)) {
             return verdicts;
@@ -296,7 +295,7 @@ public final class RepositoryCheck {
                                 && later.choosable(trusted));
     }
 
-    /// Segments are merged, and removed by the rules of retention, while others are read.
+    /// Drops the failures of segments that were merged or deleted by retention during the check.
     private Map<Entry, RepositoryProblem> withoutReplaced(Map<Entry, RepositoryProblem> damaged)
             throws IOException {
         if (damaged.isEmpty()) {
@@ -362,7 +361,7 @@ public final class RepositoryCheck {
                 CompletenessCheck.place(wrong.lineage()), problem, window.lostIn(left, problem));
     }
 
-    /// Cards, proofs and an escrow that whoever may write to the store has put there.
+    /// Reports untrusted cluster and lineage manifests, verification records and escrow objects.
     private List<RepositoryProblem> ofRecords() throws IOException {
         looker.before().pass();
         var strange = new ArrayList<>(backups.lineages(trusted).strange());

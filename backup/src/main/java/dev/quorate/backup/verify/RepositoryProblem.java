@@ -5,17 +5,18 @@ import dev.quorate.backup.log.RecoveryWindow.Hole;
 
 import java.util.List;
 
-/// Something in the store that is not as it should be.
+/// A problem that verification found in a repository.
 ///
-/// @param object which, or what is missing
-/// @param problem in a sentence, with the offset where it is known
-/// @param affected revisions that cannot be brought back because of it; empty when others stand in
+/// @param object the object that is invalid or missing
+/// @param problem the description, with the byte offset if known
+/// @param affected the revisions that cannot be restored as a result; empty if other objects cover
+///   them
 public record RepositoryProblem(String object, String problem, List<Hole> affected) {
     public RepositoryProblem {
         affected = List.copyOf(affected);
     }
 
-    /// Of an object that nothing rests on.
+    /// Creates a problem that affects no revisions.
     static RepositoryProblem of(Unreadable strange) {
         return new RepositoryProblem(strange.object().text(), strange.reason(), List.of());
     }

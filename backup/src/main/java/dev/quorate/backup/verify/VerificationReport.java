@@ -7,14 +7,13 @@ import dev.quorate.backup.verify.BackupVerifier.Verdict;
 import java.util.List;
 import java.util.Optional;
 
-/// What a look at a store found.
+/// The result of verifying a repository.
 ///
-/// @param verdicts on the backups that were looked at
-/// @param segments how many segments of the log were looked at
-/// @param bytes of both
-/// @param problems of backups, segments and the store as a whole
-/// @param awaited revisions that cannot be brought back before a snapshot is stored which is due
-/// @param good the newest backup that is what it should be, as far as anybody knows
+/// @param verdicts the results for the backups that were checked
+/// @param segments the number of segments checked
+/// @param bytes the total size of the checked backups and segments
+/// @param awaited the revisions that cannot be restored until the pending base snapshot is stored
+/// @param good the newest backup with no known problems
 public record VerificationReport(
         List<Verdict> verdicts,
         int segments,

@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
-/// Whose turn it is: of a long row as much as a share of its bytes, so that all of it has its turn.
+/// Selects the next objects to verify, round-robin, up to a fraction of the total bytes.
 final class VerificationSampler {
     static final int WHOLE = 100;
 
     private VerificationSampler() {}
 
-    /// @param row in the order in which they have their turn
+    /// @param row the objects in order of priority
     static <T> List<T> first(List<T> row, ToLongFunction<T> bytes, int percent) {
         long all = row.stream().mapToLong(bytes).sum();
         long wanted = Math.ceilDiv(all * percent, WHOLE);
@@ -28,7 +28,7 @@ final class VerificationSampler {
         return chosen;
     }
 
-    /// The same row, beginning behind the one that had its turn last.
+    /// Rotates the list so that it starts after the last verified object.
     ///
     /// @param row sorted by name
     static <T> List<T> behind(List<T> row, Function<T, String> name, String last) {

@@ -6,11 +6,11 @@ import dev.quorate.certs.SigningKey;
 import java.time.InstantSource;
 import java.util.Optional;
 
-/// Who looks, and how.
+/// The options for a verification run.
 ///
-/// @param prover signs what was found, so that it counts later; without it the finding is only
-///   told. It must be the private half of the key that is trusted
-/// @param before is passed before each look, which may take long, and before what it found is kept
+/// @param prover the private half of the trusted key, for signing verification records; without it,
+///   results are reported but not stored
+/// @param before called before each check and before its result is stored
 public record VerifyOptions(
         Optional<SigningKey> prover,
         String toolVersion,

@@ -1,4 +1,4 @@
-/// Looks again at what is stored, and keeps what the look found.
+/// Verifies stored backups and archive segments, and records the results.
 @NullMarked
 package dev.quorate.backup.verify;
 

@@ -4,7 +4,8 @@ import dev.quorate.backup.status.ArchiverStatus;
 
 import java.io.IOException;
 
-/// An [Archiver] whose parts take turns on one thread, so that it does the same each time.
+/// Runs the parts of an [Archiver] one at a time on a single thread, so that tests are
+/// deterministic.
 public final class ArchiverInTurns {
     private final Archiver archiver;
 
@@ -12,19 +13,19 @@ public final class ArchiverInTurns {
         archiver = new Archiver(setup);
     }
 
-    /// Follows the cluster until it is stopped, which its watch may do.
+    /// Watches the cluster until the archiver is stopped, for example by the fake watch.
     public void archive() throws IOException, InterruptedException {
         archiver.archive();
     }
 
-    /// Brings one segment into the store.
+    /// Uploads one segment.
     ///
-    /// @return whether the store took it, or there was none
+    /// @return true if the upload succeeded or the spool was empty
     public boolean publish() throws InterruptedException {
         return archiver.publish();
     }
 
-    /// Takes the snapshot that a chain lacks which has begun without one.
+    /// Takes the pending base snapshot, if any.
     public void takeLateBase() throws IOException, InterruptedException {
         archiver.takeLateBase();
     }

@@ -20,13 +20,13 @@ class ArchiverProgressTest {
             new HashKvSample(new MemberId(1), 1_000, 1, 42, Instant.EPOCH);
 
     @Test
-    void whatMembersAnsweredGoesIntoNoOtherHistory(@TempDir Path spool) {
+    void discardsSamplesFromPreviousLineage(@TempDir Path spool) {
         var progress = new ArchiverProgress(new Spool(spool, "store"));
         progress.startFrom(BEFORE, 1_000, 1_000);
         progress.mark(BEFORE, MARK);
 
         progress.startFrom(AFTER, 900, 900);
-        // A member that was asked before answers late.
+        // A response to an earlier request arrives late.
         progress.mark(BEFORE, MARK);
 
         assertThat(progress.takeMarks(1_000)).isEmpty();
@@ -35,7 +35,7 @@ class ArchiverProgressTest {
     }
 
     @Test
-    void whatOneMemberHasLostIsNotSaidOfTheNext(@TempDir Path spool) {
+    void clearsSuspectedRollbackWhenMemberChanges(@TempDir Path spool) {
         var progress = new ArchiverProgress(new Spool(spool, "store"));
         var first = new Endpoint("10.0.0.1", 1);
         progress.connected(first);

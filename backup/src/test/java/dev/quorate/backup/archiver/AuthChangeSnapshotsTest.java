@@ -24,13 +24,13 @@ class AuthChangeSnapshotsTest {
     private Base take(String reason) throws IOException {
         asked++;
         if (storeAway) {
-            throw new IOException("the store is away");
+            throw new IOException("the store is unreachable");
         }
         return new Base(new LineageId("00000000000000c1-aa"), 5, -1, Instant.EPOCH);
     }
 
     @Test
-    void aChangeTakesOneSnapshot() throws Exception {
+    void takesOneSnapshotPerChange() throws Exception {
         users.saw(BEFORE);
         users.saw(BEFORE);
         assertThat(asked).isZero();
@@ -44,7 +44,7 @@ class AuthChangeSnapshotsTest {
     }
 
     @Test
-    void aChangeThatNoSnapshotHasYetIsNotForgottenByTheNextProcess() throws Exception {
+    void takesMissedSnapshotAfterRestart() throws Exception {
         kept = BEFORE;
         storeAway = true;
         assertThatExceptionOfType(IOException.class).isThrownBy(() -> users.saw(AFTER));
@@ -60,7 +60,7 @@ class AuthChangeSnapshotsTest {
     }
 
     @Test
-    void aChangeRightAfterAnotherWaitsForItsSnapshot() throws Exception {
+    void delaysSnapshotForChangeSoonAfterAnother() throws Exception {
         var later = new AuthState(true, 9);
         users.saw(BEFORE);
         users.saw(AFTER);
@@ -75,7 +75,7 @@ class AuthChangeSnapshotsTest {
     }
 
     @Test
-    void aChangeThatASnapshotByTheClockHasTakesNoOther() throws Exception {
+    void skipsSnapshotWhenScheduledOneIncludesChange() throws Exception {
         var later = new AuthState(true, 9);
         users.saw(BEFORE);
         users.saw(AFTER);
@@ -88,9 +88,9 @@ class AuthChangeSnapshotsTest {
         assertThat(users.waiting()).isFalse();
     }
 
-    /// Half a day, at a look each half minute.
+    /// Simulates 12 hours at one poll every 30 seconds.
     @Test
-    void aScriptThatGrantsRolesEveryFiveMinutesTakesASnapshotEachHour() throws Exception {
+    void limitsFrequentChangesToOneSnapshotPerHour() throws Exception {
         users.saw(BEFORE);
         for (int look = 0; look < 1440; look++) {
             users.saw(new AuthState(true, 8 + look / 10));
@@ -100,7 +100,7 @@ class AuthChangeSnapshotsTest {
     }
 
     @Test
-    void aSnapshotThatFailedIsTriedAgainEverMoreRarely() throws Exception {
+    void retriesFailedSnapshotWithBackoff() throws Exception {
         users.saw(BEFORE);
         storeAway = true;
         assertThatExceptionOfType(IOException.class).isThrownBy(() -> users.saw(AFTER));

@@ -29,7 +29,7 @@ class ClusterSamplerTest {
     private static final Endpoint OTHER = new Endpoint("10.0.0.2", 2);
     private static final Endpoint LEADER = new Endpoint("10.0.0.3", 3);
 
-    /// Its members say who they are and who leads them.
+    /// A fake client whose members report their own ID and the leader.
     private static final Etcd ETCD =
             (Etcd)
                     Proxy.newProxyInstance(
@@ -68,7 +68,7 @@ class ClusterSamplerTest {
     }
 
     @Test
-    void theLeaderIsAskedForItsHashWhereItIsAlone() throws InterruptedException {
+    void samplesLeaderOnlyIfItIsTheOnlyMember() throws InterruptedException {
         assertThat(sampled(FOLLOWER, OTHER, LEADER)).containsExactly(FOLLOWER, OTHER);
         assertThat(sampled(FOLLOWER, LEADER)).containsExactly(FOLLOWER);
         assertThat(sampled(LEADER)).containsExactly(LEADER);
@@ -76,7 +76,7 @@ class ClusterSamplerTest {
     }
 
     @Test
-    void noFollowerIsLeftOutWhereTheLeaderIsNotThere() throws InterruptedException {
+    void samplesAllFollowersWhenLeaderIsAbsent() throws InterruptedException {
         assertThat(sampled(FOLLOWER, OTHER)).containsExactly(FOLLOWER, OTHER);
     }
 
@@ -95,10 +95,10 @@ class ClusterSamplerTest {
                 });
     }
 
-    /// Of a large database that takes minutes.
+    /// A snapshot of a large database takes minutes.
     @Test
     @Timeout(60)
-    void theClusterIsLookedAtWhileItsUsersTakeASnapshot(@TempDir Path spool) throws Exception {
+    void keepsPollingRevisionDuringAuthSnapshot(@TempDir Path spool) throws Exception {
         var revision = new AtomicLong(1);
         var changes =
                 (WatchClient)
@@ -114,7 +114,7 @@ class ClusterSamplerTest {
                 _ -> {
                     taking.countDown();
                     new CountDownLatch(1).await();
-                    throw new AssertionError("nobody ends it");
+                    throw new AssertionError("the wait never ends");
                 };
         var progress = new ArchiverProgress(new Spool(spool, "store"));
         progress.startFrom(new LineageId("00000000000000c1-aa"), 1, 1);

@@ -43,7 +43,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/// What becomes of the archive when the cluster's history, or the cluster, goes from under it.
+/// Tests the archiver when revisions are compacted or skipped, or the cluster becomes unavailable.
 @Timeout(60)
 class CutOffTest {
     private static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
@@ -125,9 +125,9 @@ class CutOffTest {
         };
     }
 
-    /// A large database takes longer to be stored than etcd keeps its history.
+    /// Uploading a large snapshot can take longer than etcd retains its history.
     @Test
-    void whereASnapshotComesTooLateTheArchiveBeginsBeforeTheNext() throws Exception {
+    void startsChainBeforeSnapshotWhenCompactionOutrunsIt() throws Exception {
         revision = 100;
         bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH));
         bases.add(new Base(LINEAGE, 120, 50, Instant.EPOCH));
@@ -142,9 +142,9 @@ class CutOffTest {
         assertThat(archiver.publish()).isTrue();
 
         assertThat(watchedFrom).containsExactly(11L, 101L);
-        assertThat(bases).as("the next is taken beside it").hasSize(1);
+        assertThat(bases).as("the next snapshot is taken in the background").hasSize(1);
         assertThat(archiver.status().archivedRevision())
-                .as("nobody can bring back yet what follows")
+                .as("later revisions are not restorable yet")
                 .isEqualTo(10);
 
         archiver.takeLateBase();
@@ -159,7 +159,7 @@ class CutOffTest {
     }
 
     @Test
-    void aRevisionThatAWatchLeavesOutIsAskedForAgain() throws Exception {
+    void refetchesRevisionSkippedByOneWatch() throws Exception {
         revision = 13;
         bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH));
         watches.add(only(11, 13));
@@ -177,7 +177,7 @@ class CutOffTest {
     }
 
     @Test
-    void aRevisionThatEveryWatchLeavesOutBecomesAGapWithANewSnapshotBehindIt() throws Exception {
+    void recordsGapAndTakesSnapshotWhenAllWatchesSkipRevision() throws Exception {
         revision = 13;
         bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH));
         bases.add(new Base(LINEAGE, 13, 13, Instant.EPOCH));
@@ -197,7 +197,7 @@ class CutOffTest {
                 .singleElement()
                 .returns(12L, Gap::first)
                 .returns(12L, Gap::last)
-                .returns("the members' watches leave out the revisions 12 to 12", Gap::reason);
+                .returns("the members' watches skipped revisions 12 to 12", Gap::reason);
     }
 
     private void publishAll() throws InterruptedException {
@@ -206,7 +206,7 @@ class CutOffTest {
         }
     }
 
-    /// A watch of these revisions. The archiver is stopped when it asks for more.
+    /// Returns a watch that delivers these revisions and then stops the archiver.
     private WatchStream only(long... revisions) {
         var left = Arrays.stream(revisions).iterator();
         return saying(() -> {
@@ -218,9 +218,9 @@ class CutOffTest {
         });
     }
 
-    /// They are what is missed when somebody restores it.
+    /// A restore needs these last changes most.
     @Test
-    void theLastChangesOfAClusterAreSealedWhileNoMemberServes() throws Exception {
+    void finalizesLastChangesWhileNoMemberIsHealthy() throws Exception {
         revision = 11;
         bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH));
         var said = new ArrayDeque<Message>();

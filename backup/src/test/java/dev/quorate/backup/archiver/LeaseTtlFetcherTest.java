@@ -66,7 +66,7 @@ class LeaseTtlFetcherTest {
     }
 
     @Test
-    void findsALeaseThatNoChangeNamesAndTellsWhenItIsGone() throws Exception {
+    void findsLeaseWithoutEventsAndReportsItsExpiry() throws Exception {
         etcd.grant(7, 60);
         assertThat(next()).containsExactly(granted(7, 60));
 
@@ -78,7 +78,7 @@ class LeaseTtlFetcherTest {
     }
 
     @Test
-    void tellsOnceOfALeaseThatIsBothNamedAndListed() throws Exception {
+    void reportsLeaseOnceWhenInBothEventAndListing() throws Exception {
         etcd.grant(7, 60);
         inquiry.saw(7);
         assertThat(next()).containsExactly(granted(7, 60));
@@ -89,11 +89,11 @@ class LeaseTtlFetcherTest {
 
         etcd.grant(9, 30);
         assertThat(next()).containsExactly(granted(9, 30));
-        assertThat(etcd.asked()).as("of those that no change names").containsOnlyOnce(8L, 9L);
+        assertThat(etcd.asked()).as("leases that appear in no event").containsOnlyOnce(8L, 9L);
     }
 
     @Test
-    void tellsOfALeaseThatComesBackAfterItWasGone() throws Exception {
+    void reportsLeaseIdReusedAfterExpiry() throws Exception {
         etcd.grant(7, 60);
         assertThat(next()).containsExactly(granted(7, 60));
         etcd.revoke(7);
@@ -105,7 +105,7 @@ class LeaseTtlFetcherTest {
     }
 
     @Test
-    void tellsOfALeaseThatWasGrantedAnewBetweenTwoListsWhenAChangeNamesIt() throws Exception {
+    void reportsLeaseRegrantedBetweenListingsWhenEventRefersToIt() throws Exception {
         etcd.grant(7, 60);
         assertThat(next()).containsExactly(granted(7, 60));
 
@@ -116,14 +116,14 @@ class LeaseTtlFetcherTest {
     }
 
     @Test
-    void saysThatALeaseIsGoneWhichAChangeNamedTooLate() throws Exception {
+    void reportsLeaseThatExpiredBeforeQuery() throws Exception {
         inquiry.saw(9);
 
         assertThat(next()).containsExactly(gone(9));
     }
 
     @Test
-    void asksAgainAboutALeaseOnWhichNobodyAnswered() throws Exception {
+    void retriesFailedQuery() throws Exception {
         etcd.failOnce();
         etcd.grant(7, 60);
 

@@ -32,7 +32,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Segments of one revision each, of which every three are stored once more as one.
+/// Tests merging, with one revision per segment and three segments per merge.
 class MergedSegmentsTest {
     private static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
     private static final SigningKey KEY = SigningKey.create();
@@ -99,9 +99,9 @@ class MergedSegmentsTest {
         }
     }
 
-    /// What a run before has left is stored while it is still being found out where to go on.
+    /// Segments from a previous run are uploaded while the resume point is still being resolved.
     @Test
-    void whatIsStoredBeforeTheChainIsKnownCounts() throws Exception {
+    void countsUploadsMadeBeforeResumePointIsKnown() throws Exception {
         spoolOne();
         publishAll();
 
@@ -124,7 +124,7 @@ class MergedSegmentsTest {
     }
 
     @Test
-    void theyTakeThePlaceOfThoseThatWereReplacedTheTimeBefore() throws Exception {
+    void deletesPartsThatWereRedundantInPreviousPass() throws Exception {
         spoolThreeAndMerge();
         publishAll();
         tidying.tidy();
@@ -145,7 +145,7 @@ class MergedSegmentsTest {
     }
 
     @Test
-    void theyTakeNobodysPlaceWhereTheyAreDamaged() throws Exception {
+    void keepsPartsOfCorruptMergedSegment() throws Exception {
         spoolThreeAndMerge();
         publishAll();
         var merged =
@@ -162,9 +162,9 @@ class MergedSegmentsTest {
         stored("1-1", "2-2", "3-3", "1-3");
     }
 
-    /// What was sealed is read again, perhaps hours later.
+    /// The buffer is read again for the merge, possibly hours later.
     @Test
-    void noneIsMadeOfWhatTheDiskHasChanged() throws Exception {
+    void refusesToMergeCorruptBuffer() throws Exception {
         var parts = List.of(spoolOne(), spoolOne(), spoolOne());
         try (var file = new RandomAccessFile(spool.tail().toFile(), "rw")) {
             file.seek(parts.size());
@@ -172,12 +172,12 @@ class MergedSegmentsTest {
         }
 
         assertThatThrownBy(() -> tail.merge(spool.of(LINEAGE), KEY))
-                .hasMessageContaining("does not give back");
+                .hasMessageContaining("checksum mismatch in the local segment buffer");
         assertThat(spool.leftovers(KEY.verifyingKey())).hasSameSizeAs(parts);
     }
 
     @Test
-    void thoseWithinWhichAnotherArchiverWentOnStay() throws Exception {
+    void keepsPartsFromWhichAnotherArchiverContinued() throws Exception {
         var parts = List.of(spoolOne(), spoolOne(), spoolOne());
         spool.addMerged(tail.merge(spool.of(LINEAGE), KEY), parts);
         publishAll();
@@ -197,7 +197,7 @@ class MergedSegmentsTest {
     }
 
     @Test
-    void whatWaitsForTheStoreIsReplacedAtOnce() throws Exception {
+    void replacesSpooledPartsImmediately() throws Exception {
         for (int i = 0; i < 10; i++) {
             spoolThreeAndMerge();
             spool.dropParts();
@@ -209,9 +209,9 @@ class MergedSegmentsTest {
         }
     }
 
-    /// As after a removal that was interrupted, or by the rules of retention.
+    /// This happens after an interrupted cleanup or after retention.
     @Test
-    void whatIsLeftOfReplacedOnesHidesAndClaimsNothing() throws Exception {
+    void leftoverPartsDoNotAffectRuns() throws Exception {
         spoolThreeAndMerge();
         spoolOne();
         publishAll();

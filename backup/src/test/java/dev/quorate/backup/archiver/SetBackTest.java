@@ -50,8 +50,8 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 
-/// A member whose data is damaged serves linearizable reads as if nothing were wrong, and may have
-/// fewer revisions than the cluster.
+/// Tests rollback detection. A corrupt member still serves linearizable reads and may have fewer
+/// revisions than the cluster.
 @Timeout(60)
 class SetBackTest {
     private static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
@@ -122,7 +122,7 @@ class SetBackTest {
                 Proxy.newProxyInstance(asked.getClassLoader(), new Class<?>[] {asked}, answers));
     }
 
-    /// Whoever is followed is the last one to be asked.
+    /// Stops the archiver as soon as it opens a watch.
     private Object tell(String question, Object[] asked) {
         var member = (Endpoint) asked[0];
         long revision = member.equals(FIRST) ? first : second;
@@ -134,7 +134,7 @@ class SetBackTest {
                 archiver.stop();
                 yield SILENT;
             }
-            default -> throw new AssertionError("nobody asks for " + question);
+            default -> throw new AssertionError("unexpected call: " + question);
         };
     }
 
@@ -147,7 +147,7 @@ class SetBackTest {
                 diverged.contains(member) ? sound + 1 : sound);
     }
 
-    /// A snapshot of revision 10, and after it of revision 5.
+    /// Returns a snapshot of revision 10 first, and of revision 5 afterward.
     private Base base() throws IOException {
         var revision = nextBase;
         nextBase = 5;
@@ -181,7 +181,7 @@ class SetBackTest {
     }
 
     @Test
-    void oneMemberThatEndsBeforeWhatIsArchivedIsPassedOver() throws Exception {
+    void skipsSingleMemberBehindArchive() throws Exception {
         first = 5;
         second = 20;
 
@@ -192,7 +192,7 @@ class SetBackTest {
     }
 
     @Test
-    void oneMemberThatEndsBeforeTheNewestSnapshotIsPassedOver() throws Exception {
+    void skipsSingleMemberBehindNewestSnapshot() throws Exception {
         storeSnapshot();
         first = cluster.revision() - 1;
         second = cluster.revision();
@@ -210,19 +210,19 @@ class SetBackTest {
     }
 
     @Test
-    void oneMemberWithOtherDataThanTheNewestSnapshotIsNotTheCluster() throws Exception {
+    void skipsSingleMemberThatDiffersFromNewestSnapshot() throws Exception {
         diverged = Set.of(FIRST);
         storeSnapshotThatAllReach();
 
         archiver.archive();
 
-        assertThat(followed).as("what it lacks would be missing").containsExactly(SECOND);
+        assertThat(followed).as("the diverged member is not watched").containsExactly(SECOND);
         assertThat(archiver.status().forks()).isZero();
         assertThat(nextBase).as("no other snapshot was taken").isEqualTo(10);
     }
 
     @Test
-    void whereTheMemberThatGaveTheSnapshotIsContradictedAThirdOneTells() throws Exception {
+    void thirdMemberDecidesWhenSourceMemberIsContradicted() throws Exception {
         serving = List.of(FIRST, SECOND, THIRD);
         diverged = Set.of(FIRST);
         source = new MemberId(SECOND.port());
@@ -236,7 +236,7 @@ class SetBackTest {
     }
 
     @Test
-    void theMemberThatGaveTheNewestSnapshotDoesNotVouchForItAgainstAnother() throws Exception {
+    void sourceMemberCannotConfirmSnapshotAgainstAnotherMember() throws Exception {
         diverged = Set.of(FIRST);
         source = new MemberId(SECOND.port());
         storeSnapshotThatAllReach();
@@ -248,7 +248,7 @@ class SetBackTest {
     }
 
     @Test
-    void aClusterThatHasOtherDataThanItsNewestSnapshotGetsAnotherLineage() throws Exception {
+    void startsNewLineageWhenClusterDiffersFromNewestSnapshot() throws Exception {
         diverged = Set.of(FIRST, SECOND);
         storeSnapshotThatAllReach();
 
@@ -258,7 +258,7 @@ class SetBackTest {
     }
 
     @Test
-    void aClusterThatWasSetBackGetsAnotherLineage() throws Exception {
+    void startsNewLineageAfterRollback() throws Exception {
         first = 5;
         second = 5;
 

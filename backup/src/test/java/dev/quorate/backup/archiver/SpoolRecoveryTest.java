@@ -41,7 +41,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// What an archiver finds in its spool after a crash, while the store shows less than it has.
+/// Tests recovery of the spool after a crash, including when the store's listing is incomplete.
 class SpoolRecoveryTest {
     private static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
     private static final SigningKey KEY = SigningKey.create();
@@ -56,7 +56,7 @@ class SpoolRecoveryTest {
         open("store");
     }
 
-    /// As the next archiver finds it.
+    /// Returns the spool as a restarted archiver sees it.
     private void open(String name) throws IOException {
         spool = new Spool(root.resolve("spool"), name);
         store =
@@ -99,7 +99,7 @@ class SpoolRecoveryTest {
         return resume(name, -1);
     }
 
-    /// Begins anew, with a snapshot of revision 100, and stores what waits.
+    /// Restarts the archiver with a snapshot of revision 100 and uploads the queued segments.
     private ChainStart resume(String name, long compactRevision) throws Exception {
         var setup =
                 new ArchiverSetup(
@@ -130,7 +130,7 @@ class SpoolRecoveryTest {
                         members.getClassLoader(),
                         new Class<?>[] {members},
                         (_, method, _) -> {
-                            throw new AssertionError("nobody asks for " + method.getName());
+                            throw new AssertionError("unexpected call: " + method.getName());
                         }));
     }
 
@@ -139,7 +139,7 @@ class SpoolRecoveryTest {
     }
 
     @Test
-    void whatLiesBeforeANewChainIsStoredThoughTheStoreSeemsToLackWhatItFollows() throws Exception {
+    void uploadsSegmentsBeforeNewChainEvenIfPredecessorIsNotListed() throws Exception {
         var shown = spooled(LogPosition.start(LINEAGE, 0), 30);
         log.publish(shown);
         var hidden = spooled(shown.end(), 19);
@@ -156,9 +156,9 @@ class SpoolRecoveryTest {
         assertThat(stored()).containsExactly(1L, waiting.first(), afterGap.first());
     }
 
-    /// Another manager went on from a snapshot while this one was cut off.
+    /// Another manager continued from a snapshot while this one was disconnected.
     @Test
-    void whatAStoreLacksIsStoredThoughItHasLaterChanges() throws Exception {
+    void uploadsMissingSegmentEvenIfStoreHasLaterOnes() throws Exception {
         var shown = spooled(LogPosition.start(LINEAGE, 0), 30);
         spool.add(shown);
         publishAll();
@@ -178,7 +178,7 @@ class SpoolRecoveryTest {
     }
 
     @Test
-    void whatTheArchiveWillComePastIsNotStored() throws Exception {
+    void withholdsSegmentWhoseRevisionsWillBeFetchedAgain() throws Exception {
         var shown = spooled(LogPosition.start(LINEAGE, 0), 30);
         log.publish(shown);
         var lost = spooled(shown.end(), 19);
@@ -195,9 +195,9 @@ class SpoolRecoveryTest {
         assertThat(waiting.file()).exists();
     }
 
-    /// Else the changes of a cluster that was set back meanwhile would be tied to the old ones.
+    /// Otherwise, changes after a rollback would be linked to the old history.
     @Test
-    void whoGoesOnFromTheSpoolKnowsByWhatTheClusterShowsThatItIsTheSame() throws Exception {
+    void resumingFromSpoolProvidesHashForRollbackCheck() throws Exception {
         var start = LogPosition.start(LINEAGE, 0);
         spooled(start, 100);
         try (var tail = ActiveSegment.open(root.resolve("tail"), start)) {
@@ -208,14 +208,14 @@ class SpoolRecoveryTest {
     }
 
     @Test
-    void whatTheDiskChangedBeforeItWasSealedIsAskedOfTheClusterAgain() throws Exception {
+    void refetchesChangesCorruptedBeforeFinalization() throws Exception {
         var good = spooled(LogPosition.start(LINEAGE, 0), 100);
         LocalSegment changed;
         try (var tail = ActiveSegment.open(spool.tail(), good.end())) {
             write(tail, 3);
             tail.begin(104);
             tail.event(false, new byte[1]);
-            // Now it is in the file.
+            // Force the buffered changes into the file.
             tail.abandon();
             try (var file = new RandomAccessFile(spool.tail().toFile(), "rw")) {
                 file.seek(1 + Long.BYTES + 1 + Integer.BYTES);
@@ -235,7 +235,7 @@ class SpoolRecoveryTest {
     }
 
     @Test
-    void aFileThatCannotBeReadKeepsNoOtherFromTheStore() throws Exception {
+    void unreadableFileDoesNotBlockOtherUploads() throws Exception {
         spooled(LogPosition.start(LINEAGE, 0), 100);
         var bad = spooled(LogPosition.start(LINEAGE, 300), 10).file();
         Files.delete(bad);
@@ -247,7 +247,7 @@ class SpoolRecoveryTest {
     }
 
     @Test
-    void whatIsStoredMakesRoomThoughTheDiskTakesNoRecordOfIt() throws Exception {
+    void freesUploadedSegmentEvenIfWatermarkCannotBeWritten() throws Exception {
         spool.add(spooled(LogPosition.start(LINEAGE, 0), 30));
         Files.createDirectory(root.resolve("spool/archived.json"));
         var progress = new ArchiverProgress(spool);
@@ -262,7 +262,7 @@ class SpoolRecoveryTest {
     }
 
     @Test
-    void whoseSpoolIsDamagedWhileHeRunsBeginsAnew() throws Exception {
+    void failsArchiverWhenSpooledSegmentIsCorrupt() throws Exception {
         var sealed = spooled(LogPosition.start(LINEAGE, 0), 30);
         spool.add(sealed);
         var bytes = Files.readAllBytes(sealed.file());
@@ -272,14 +272,14 @@ class SpoolRecoveryTest {
 
         new SegmentUploader(spool, log, () -> {}, progress).next(Duration.ZERO);
 
-        assertThatThrownBy(progress::throwFailure).hasMessageContaining("lost or changed");
+        assertThatThrownBy(progress::throwFailure).hasMessageContaining("missing or corrupt");
         assertThat(stored()).isEmpty();
         assertThat(spool.leftovers(KEY.verifyingKey())).isEmpty();
         assertThat(sealed.file()).doesNotExist();
     }
 
     @Test
-    void whoseStoreIsAwayGoesOnTrying() throws Exception {
+    void keepsRetryingWhileStoreIsUnreachable() throws Exception {
         spool.add(spooled(LogPosition.start(LINEAGE, 0), 30));
         var progress = new ArchiverProgress(spool);
 
@@ -297,9 +297,9 @@ class SpoolRecoveryTest {
         assertThatCode(progress::throwFailure).doesNotThrowAnyException();
     }
 
-    /// The store before has died.
+    /// The previous store is lost.
     @Test
-    void nothingIsMissingInAStoreBeforeWhatFollowsThatOfAnother() throws Exception {
+    void recordsGapForRevisionsInPreviousStore() throws Exception {
         var first = spooled(LogPosition.start(LINEAGE, 0), 30);
         spool.add(first);
         publishAll();
@@ -319,9 +319,9 @@ class SpoolRecoveryTest {
                 });
     }
 
-    /// What lay between the two is lost: no store has it.
+    /// The revisions in between are in neither store.
     @Test
-    void theOtherStoreIsNotSaidToHaveMoreThanItGot() throws Exception {
+    void doesNotAttributeLostRevisionsToPreviousStore() throws Exception {
         var first = spooled(LogPosition.start(LINEAGE, 0), 30);
         spool.add(first);
         publishAll();
@@ -339,7 +339,7 @@ class SpoolRecoveryTest {
     }
 
     @Test
-    void beforeTheStartOfAChainOnlyItsSnapshotCanBeElsewhere() throws Exception {
+    void recordsGapBeforeChainStartOnlyIfSnapshotIsElsewhere() throws Exception {
         spool.add(spooled(LogPosition.start(LINEAGE, 0), 30));
         publishAll();
         spooled(LogPosition.start(LINEAGE, 20), 20);
@@ -352,9 +352,9 @@ class SpoolRecoveryTest {
                 .hasValueSatisfying(snapshot -> assertThat(snapshot.last()).isEqualTo(20));
     }
 
-    /// While the changes waited for the store that died, the spool became full.
+    /// The spool filled up while the previous store was down.
     @Test
-    void whatWasCompactedBehindThemIsAGap() throws Exception {
+    void recordsGapForRevisionsCompactedAfterSpooledSegments() throws Exception {
         var first = spooled(LogPosition.start(LINEAGE, 0), 30);
         spool.add(first);
         publishAll();
@@ -374,7 +374,7 @@ class SpoolRecoveryTest {
     }
 
     @Test
-    void whatAStoreHasLostIsMissingStill() throws Exception {
+    void stillReportsRevisionsLostByCurrentStore() throws Exception {
         var first = spooled(LogPosition.start(LINEAGE, 0), 30);
         spool.add(first);
         publishAll();

@@ -26,7 +26,7 @@ public class DataLossHeuristicsTest {
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
     private static final SigningKey KEY = SigningKey.create();
 
-    /// Snapshots of one cluster, each judged by those before it.
+    /// The snapshots of one cluster. Each is compared with the earlier ones.
     private final List<Backup> taken = new ArrayList<>();
 
     private Backup take(Duration at, long revision, long keys) {
@@ -74,7 +74,7 @@ public class DataLossHeuristicsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 24, 7 * 24})
-    void keysThatAreGoneForAWeekAreNotMissedAnyMore(int hours) {
+    void acceptsLowerKeyCountAfterOneWeek(int hours) {
         var every = Duration.ofHours(hours);
         take(Duration.ZERO, 1_000, 100);
 
@@ -83,7 +83,7 @@ public class DataLossHeuristicsTest {
             assertThat(take(at, 1_000 + at.toHours(), 20).manifest().suspicions())
                     .singleElement()
                     .asString()
-                    .startsWith("more than half of the keys are gone: 20, and 100 in ");
+                    .startsWith("the key count dropped by more than half: 20 now, 100 in backup ");
         }
 
         assertThat(take(at, 1_000 + at.toHours(), 20).manifest().suspect()).isFalse();
@@ -91,23 +91,23 @@ public class DataLossHeuristicsTest {
     }
 
     @Test
-    void aRevisionThatFellStaysSuspect() {
+    void droppedRevisionStaysSuspect() {
         take(Duration.ZERO, 1_000, 100);
         take(Duration.ofDays(1), 900, 100);
 
         assertThat(take(Duration.ofDays(30), 950, 100).manifest().suspicions())
                 .singleElement()
                 .asString()
-                .startsWith("the revision fell from 1000 ");
+                .startsWith("the revision dropped from 1000 ");
     }
 
-    /// The last snapshot from before may be of long ago.
+    /// The previous snapshot may be much older than the archive.
     @Test
-    void aRevisionBelowWhatIsArchivedIsSuspect() {
+    void revisionBelowArchiveIsSuspect() {
         take(Duration.ZERO, 400, 100, 400);
 
         assertThat(take(Duration.ofHours(1), 600, 100, 1_000).manifest().suspicions())
-                .containsExactly("the revision fell from 1000, which is archived, to 600");
+                .containsExactly("the revision dropped from 1000 (archived) to 600");
         assertThat(take(Duration.ofHours(2), 1_000, 100, 1_000).manifest().suspect()).isFalse();
     }
 
@@ -120,14 +120,13 @@ public class DataLossHeuristicsTest {
                 ServingMembers.telling(alarm));
     }
 
-    /// etcd 3.5 raises it without a member.
+    /// etcd 3.5 raises the alarm without a member ID.
     @Test
-    void anAlarmThatNamesNobodyBlamesNobody() {
+    void alarmWithoutMemberIdBlamesNoMember() {
         assertThat(alarmed("alarm:CORRUPT "))
-                .containsExactly(
-                        "etcd has raised the alarm CORRUPT, and does not tell for which member");
+                .containsExactly("etcd raised a CORRUPT alarm without naming a member");
         assertThat(alarmed("memberID:3 alarm:CORRUPT "))
-                .containsExactly("etcd has raised the alarm CORRUPT for member c-3");
+                .containsExactly("etcd raised a CORRUPT alarm for member c-3");
         assertThat(alarmed("memberID:3 alarm:NOSPACE ")).isEmpty();
     }
 }

@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// A cluster of which nothing is asked but its leases.
+/// A fake watch client that supports only lease queries.
 public final class KnownLeases implements WatchClient {
     private final Map<Long, Long> seconds = new ConcurrentHashMap<>();
     private final List<Long> asked = new CopyOnWriteArrayList<>();
@@ -28,12 +28,12 @@ public final class KnownLeases implements WatchClient {
         seconds.remove(lease);
     }
 
-    /// The next question about a lease is not answered.
+    /// Makes the next lease query fail.
     public void failOnce() {
         failing.set(true);
     }
 
-    /// The leases that were asked about, in that order.
+    /// Returns the queried leases in order.
     public List<Long> asked() {
         return List.copyOf(asked);
     }

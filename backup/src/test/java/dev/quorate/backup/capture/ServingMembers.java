@@ -17,13 +17,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/// A cluster of three that serves; `c-1` leads it.
+/// Builds the view of a healthy three-member cluster whose leader is `c-1`.
 final class ServingMembers {
     private static final Instant NOON = Instant.parse("2026-01-02T12:00:00Z");
 
     private ServingMembers() {}
 
-    /// @param errors that each of them tells, in etcd's words
+    /// @param errors the status errors that every member reports, in etcd's format
     static ClusterView telling(String... errors) {
         var members =
                 IntStream.rangeClosed(1, 3)

@@ -30,7 +30,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 
-/// A member whose data is damaged serves as if nothing were wrong.
+/// Tests downloads from members that have corrupt data but appear healthy.
 class SnapshotDownloadTest {
     private final SmallEtcd data = new SmallEtcd(new Random(1));
     @TempDir private Path root;
@@ -47,7 +47,7 @@ class SnapshotDownloadTest {
         }
     }
 
-    /// Asks `c-2`, `c-3` and then `c-1`, which leads.
+    /// Tries `c-2`, `c-3` and then the leader `c-1`.
     private Downloaded download(Set<String> whereDamaged) throws IOException, InterruptedException {
         damaged.addAll(whereDamaged);
         return download.to(
@@ -76,7 +76,7 @@ class SnapshotDownloadTest {
                                         stream((OutputStream) arguments[1], damaged.contains(host));
                                 default ->
                                         throw new AssertionError(
-                                                "nobody asks for " + method.getName());
+                                                "unexpected call: " + method.getName());
                             };
                         });
     }
@@ -108,7 +108,7 @@ class SnapshotDownloadTest {
     }
 
     @Test
-    void aMemberWithADamagedPageIsPassedOver() throws Exception {
+    void skipsMemberWithCorruptPage() throws Exception {
         var downloaded = download(Set.of("10.0.0.2"));
 
         assertThat(downloaded.source().name()).isEqualTo("c-3");
@@ -116,7 +116,7 @@ class SnapshotDownloadTest {
         assertThat(download.warnings())
                 .singleElement()
                 .asString()
-                .contains("c-2", "not sound", "quorate member replace c-2 -c c");
+                .contains("c-2", "is corrupt", "quorate member replace c-2 -c c");
         assertThat(download.damaged().orElseThrow().remedy())
                 .contains("quorate member replace c-2 -c c");
         assertThat(downloaded.members())
@@ -125,7 +125,7 @@ class SnapshotDownloadTest {
     }
 
     @Test
-    void whereAllAreDamagedThereIsNoSnapshot() {
+    void failsWhenAllMembersAreCorrupt() {
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> download(Set.of("10.0.0.1", "10.0.0.2", "10.0.0.3")))
                 .satisfies(problem -> {

@@ -27,7 +27,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 
-/// Whose word makes a new snapshot `true`.
+/// Tests which members' responses raise a new snapshot to level `hashkv`.
 class SnapshotHashCheckTest {
     private static final Endpoint SOURCE = new Endpoint("10.0.0.1", 1);
     private static final Endpoint OTHER = new Endpoint("10.0.0.2", 2);
@@ -48,7 +48,7 @@ class SnapshotHashCheckTest {
         return new MemberId(member.port());
     }
 
-    /// Members that all have the same data, of which some answer.
+    /// Returns a client whose members all have the same data, but only some respond.
     private Etcd members(Set<Endpoint> answering) {
         return (Etcd)
                 Proxy.newProxyInstance(
@@ -65,7 +65,7 @@ class SnapshotHashCheckTest {
                                 case "hash" -> hash(member);
                                 default ->
                                         throw new AssertionError(
-                                                "nobody asks for " + method.getName());
+                                                "unexpected call: " + method.getName());
                             };
                         });
     }
@@ -85,7 +85,7 @@ class SnapshotHashCheckTest {
     }
 
     @Test
-    void noMemberVouchesAloneForWhatItGave() throws Exception {
+    void sourceMemberCannotConfirmItsOwnSnapshot() throws Exception {
         var both = List.of(SOURCE, OTHER);
 
         assertThat(proof(both, Set.of(SOURCE))).isEmpty();

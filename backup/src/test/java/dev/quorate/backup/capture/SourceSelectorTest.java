@@ -3,6 +3,7 @@ package dev.quorate.backup.capture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.observe.ClusterView;
 
@@ -20,20 +21,20 @@ class SourceSelectorTest {
     }
 
     @Test
-    void followersComeBeforeTheLeader() {
+    void prefersFollowersToLeader() {
         assertThat(order()).containsExactly("c-2", "c-3", "c-1");
     }
 
     @Test
-    void aMemberWithDamagedDataComesLast() {
+    void ordersCorruptMemberLast() {
         assertThat(order("memberID:2 alarm:CORRUPT ")).containsExactly("c-3", "c-1", "c-2");
         assertThat(order("alarm:CORRUPT ")).containsExactly("c-2", "c-3", "c-1");
     }
 
-    /// By these codes a schedule knows that it has to wait, and has not failed.
+    /// The scheduler uses these codes to defer the job instead of failing it.
     @ParameterizedTest
     @CsvSource({"1, NO_QUORUM", "0, CLUSTER_UNREACHABLE"})
-    void withoutAQuorumNoneIsAsked(int answering, String code) {
+    void refusesWithoutQuorum(int answering, ErrorCode code) {
         var all = ServingMembers.telling();
         var view = new ClusterView(all.at(), all.membership(), all.hosts().subList(0, answering));
 

@@ -28,7 +28,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/// What a manifest makes of a backup: one to choose, one to show, or none.
+/// Tests how a manifest determines whether a backup is selectable, only listed, or unreadable.
 class CatalogTest {
     private static final Optional<VerifyingKey> NOBODY = Optional.empty();
 
@@ -46,7 +46,7 @@ class CatalogTest {
     }
 
     @Test
-    void dataWithoutAManifestDoesNotExist() throws Exception {
+    void dataWithoutManifestIsOrphan() throws Exception {
         var manifest = stored.snapshot(NOON);
         Files.delete(stored.file(manifest, "manifest.json"));
 
@@ -57,7 +57,7 @@ class CatalogTest {
     }
 
     @Test
-    void aManifestInAnothersPlaceIsNotUsable() throws Exception {
+    void manifestUnderWrongNameIsUnreadable() throws Exception {
         var manifest = stored.snapshot(NOON);
         var moved =
                 Objects.requireNonNull(stored.file(manifest, "manifest.json").getParent())
@@ -72,11 +72,11 @@ class CatalogTest {
                 .singleElement()
                 .extracting(Catalog.Unreadable::reason)
                 .asString()
-                .contains("in another's place");
+                .contains("stored under the wrong name");
     }
 
     @Test
-    void aManifestThatWasChangedIsForged() throws Exception {
+    void modifiedManifestHasInvalidSignature() throws Exception {
         var manifest = stored.snapshot(NOON);
         var file = stored.file(manifest, "manifest.json");
         var text = Files.readString(file);
@@ -92,7 +92,7 @@ class CatalogTest {
     }
 
     @Test
-    void aManifestWithoutSignatureIsShownAndNotChosen() throws Exception {
+    void listsButDoesNotSelectUnsignedManifest() throws Exception {
         var manifest = stored.snapshot(NOON);
         var file = stored.file(manifest, "manifest.json");
         var text = Files.readString(file);
@@ -106,7 +106,7 @@ class CatalogTest {
     }
 
     @Test
-    void whatAnotherSignedIsShownAndNeverTheLatest() throws Exception {
+    void listsButDoesNotSelectBackupSignedByAnotherKey() throws Exception {
         var own = stored.snapshot(NOON);
         GoldenBackup.publish(
                 stored.store,
@@ -143,7 +143,7 @@ class CatalogTest {
                 "{\"format\":1} trailing",
                 "not json"
             })
-    void aManifestThatSaysNothingUsableIsNamedAndHidesNoOther(String content) throws Exception {
+    void reportsInvalidManifestAndStillListsOthers(String content) throws Exception {
         var good = stored.snapshot(NOON);
         var bad = stored.snapshot(NOON.plusSeconds(1));
         var file = stored.file(bad, "manifest.json");
@@ -156,9 +156,9 @@ class CatalogTest {
         assertThat(catalogue.unreadable()).hasSize(1);
     }
 
-    /// Nothing is wrong with it: an update reads it.
+    /// Such a manifest is not corrupt; a newer Quorate version can read it.
     @Test
-    void aManifestOfANewerFormatIsToldFromADamagedOne() throws Exception {
+    void distinguishesNewerFormatFromCorruption() throws Exception {
         var file = stored.file(stored.snapshot(NOON), "manifest.json");
         Files.delete(file);
         Files.writeString(file, "{\"format\":2}");
@@ -166,11 +166,13 @@ class CatalogTest {
         assertThat(stored.catalogue().unreadable())
                 .singleElement()
                 .extracting(Catalog.Unreadable::reason)
-                .isEqualTo("a newer Quorate wrote it (format 2, this one knows 1)");
+                .isEqualTo(
+                        "written by a newer Quorate version (format 2; this version supports up to"
+                                + " 1)");
     }
 
     @Test
-    void aBackupIsFoundByTheBeginningOfItsIdWhenThatIsClear() throws Exception {
+    void findsBackupByUniqueIdPrefix() throws Exception {
         var first = stored.snapshot(NOON);
         var second = stored.snapshot(NOON.plusSeconds(60));
         var catalogue = stored.catalogue();
@@ -179,11 +181,11 @@ class CatalogTest {
         assertThat(catalogue.find(second.id().toString(), NOBODY).manifest()).isEqualTo(second);
         assertThatThrownBy(() -> catalogue.find("2026", NOBODY)).hasMessageContaining("2 backups");
         assertThatThrownBy(() -> catalogue.find("", NOBODY)).isInstanceOf(OperatorException.class);
-        assertThatThrownBy(() -> catalogue.find("../x", NOBODY)).hasMessageContaining("no backup");
+        assertThatThrownBy(() -> catalogue.find("../x", NOBODY)).hasMessageContaining("not found");
     }
 
     @Test
-    void aManifestIsSignedInAFormThatOthersCanMake() throws Exception {
+    void signsManifestInCanonicalForm() throws Exception {
         var manifest = stored.snapshot(NOON);
         var bytes = Files.readAllBytes(stored.file(manifest, "manifest.json"));
         var text = new String(bytes, StandardCharsets.UTF_8);

@@ -42,7 +42,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// A look at a whole store, or at a share of it.
+/// Tests verification of a whole repository or a share of it.
 class ReviewTest {
     @TempDir private Path root;
     private StoredCluster stored;
@@ -73,7 +73,7 @@ class ReviewTest {
     }
 
     @Test
-    void whatIsWholeIsFoundWhole() throws Exception {
+    void intactRepositoryHasNoProblems() throws Exception {
         var findings = stored.verify();
 
         assertThat(findings.problems()).isEmpty();
@@ -85,7 +85,7 @@ class ReviewTest {
     }
 
     @Test
-    void aFlippedBitInTheMiddleOfASegmentNamesWhatCannotBeBroughtBack() throws Exception {
+    void reportsRevisionsLostToFlippedBitInSegment() throws Exception {
         flip(stored.file(segments.get(4)), 150);
 
         var findings = stored.verify();
@@ -105,7 +105,7 @@ class ReviewTest {
     }
 
     @Test
-    void aDamagedSnapshotTakesWithItWhatRestsOnItAlone() throws Exception {
+    void reportsRevisionsThatDependOnlyOnCorruptSnapshot() throws Exception {
         flip(stored.file(base, "data.zst"), 2000);
 
         var findings = stored.verify();
@@ -115,7 +115,7 @@ class ReviewTest {
                 .satisfies(problem -> {
                     assertThat(problem.object()).isEqualTo(base.id().toString());
                     assertThat(problem.problem())
-                            .containsPattern("its sha256 is .* unpacked: .*, before byte \\d+");
+                            .containsPattern("sha256 is .* decoding failed: .*, before byte \\d+");
                     assertThat(problem.affected().getLast().last())
                             .isEqualTo(segments.get(7).last());
                 });
@@ -125,7 +125,7 @@ class ReviewTest {
     }
 
     @Test
-    void whatADiskHasLostIsNamedAndAllElseIsLookedAt() throws Exception {
+    void reportsUnreadableObjectAndChecksTheRest() throws Exception {
         var second = stored.snapshot(NOON.plusSeconds(60));
         var data = base.id().folder() + "/data.zst";
         var segment = segments.get(4).name().toString();
@@ -150,7 +150,7 @@ class ReviewTest {
     }
 
     @Test
-    void aCardOfALineageThatADiskHasLostIsNamedAndStopsNothing() throws Exception {
+    void reportsUnreadableLineageManifestAndContinues() throws Exception {
         var lineage = StoredCluster.LINEAGE;
         stored.backups.openLineage(
                 new LineageManifest(lineage, "token", lineage.clusterId(), Optional.empty(), NOON),
@@ -166,12 +166,12 @@ class ReviewTest {
                 .singleElement()
                 .satisfies(problem -> {
                     assertThat(problem.object()).endsWith(card);
-                    assertThat(problem.problem()).startsWith("it cannot be read: byte 0");
+                    assertThat(problem.problem()).startsWith("cannot be read: byte 0");
                 });
     }
 
     @Test
-    void theNameOfAGapThatADiskHasLostIsWrittenAnew() throws Exception {
+    void rewritesUnreadableGapRecord() throws Exception {
         var before = new Gap(StoredCluster.LINEAGE, 5, 9, "compacted", NOON);
         var now = new Gap(StoredCluster.LINEAGE, 5, 9, "compacted", NOON.plusSeconds(60));
         stored.log.record(before, stored.key);
@@ -185,7 +185,7 @@ class ReviewTest {
     }
 
     @Test
-    void aDrillThatADiskHasLostHidesNoOther() throws Exception {
+    void unreadableDrillRecordDoesNotHideOthers() throws Exception {
         var drills = DrillRecords.open(stored.store, GoldenBackup.CLUSTER);
         drills.record(drill(NOON), stored.key);
         drills.record(drill(NOON.plusSeconds(60)), stored.key);
@@ -218,7 +218,7 @@ class ReviewTest {
     }
 
     @Test
-    void aRestoreOfWhatADiskHasLostNamesAnother() throws Exception {
+    void suggestsAnotherBackupWhenDataIsUnreadable() throws Exception {
         var second = stored.snapshot(NOON.plusSeconds(60));
         var lost = OneObjectOtherwise.lost(stored.store, base.id().folder() + "/data.zst", 4096);
 
@@ -232,9 +232,9 @@ class ReviewTest {
                 });
     }
 
-    /// Its footer or manifest is signed, and says how long it is.
+    /// The signed footer or manifest gives the expected size.
     @Test
-    void noMoreIsFetchedOfAnObjectThanItHas() throws Exception {
+    void stopsDownloadAtExpectedSize() throws Exception {
         var entry = stored.log.catalogue().segments().get(4);
         var scratch = ScratchDirectory.at(Files.createDirectories(root.resolve("scratch")));
 
@@ -244,7 +244,7 @@ class ReviewTest {
         assertThat(
                         ChangeLog.open(segment, GoldenBackup.CLUSTER, stored.key.verifyingKey())
                                 .inspect(entry, scratch))
-                .contains("is corrupt: 1 bytes follow its end");
+                .contains("is corrupt: unexpected data after the end (1 B)");
         var data = OneObjectOtherwise.endless(stored.store, "/data.zst", base.stored().bytes());
         for (var level : List.of(VerificationLevel.CHECKSUM, VerificationLevel.STRUCTURE)) {
             assertThat(
@@ -253,14 +253,14 @@ class ReviewTest {
                     .get()
                     .extracting(Damage::problem)
                     .asString()
-                    .contains("it has more than the ");
+                    .contains("larger than the ");
         }
     }
 
-    /// A person looks at all of it while the daemon does what is due.
-    @ParameterizedTest(name = "a newer one stays: {0}")
+    /// An operator runs a full verification while the daemon prunes.
+    @ParameterizedTest(name = "newer backup remains: {0}")
     @ValueSource(booleans = {true, false})
-    void whatRetentionRemovesMeanwhileIsNotDamaged(boolean newer) throws Exception {
+    void doesNotReportBackupPrunedDuringVerification(boolean newer) throws Exception {
         if (newer) {
             stored.snapshot(NOON.plusSeconds(60));
         }
@@ -282,7 +282,7 @@ class ReviewTest {
     }
 
     @Test
-    void whatAnotherSnapshotStandsInForIsNotAffected() throws Exception {
+    void revisionsCoveredByAnotherSnapshotAreNotAffected() throws Exception {
         var second = stored.snapshot(NOON.plusSeconds(60));
         flip(stored.file(base, "data.zst"), 2000);
 
@@ -295,7 +295,7 @@ class ReviewTest {
     }
 
     @Test
-    void inTurnsAllOfItIsLookedAt() throws Exception {
+    void partialRunsEventuallyCheckEverything() throws Exception {
         stored.snapshot(NOON.plusSeconds(60));
         stored.snapshot(NOON.plusSeconds(120));
         var turn = Optional.of(root.resolve("turn"));
@@ -311,23 +311,25 @@ class ReviewTest {
         assertThat(looked).hasSize(3);
         assertThat(counts).allMatch(count -> count >= 2 && count <= 3);
         assertThat(Files.readString(turn.get())).contains("/log/");
-        // The one that had its turn last is not the first of the next.
+        // The next run must not start with the segment that was checked last.
         flip(stored.file(segments.get(0)), 150);
         var known = new HighWatermark(Optional.of(base.id()), Optional.empty());
         var found = false;
         for (int time = 0; time < 4; time++) {
             var now = !stored.verify(known, turn, 25).ok();
-            assertThat(now).as("what is known to be damaged is told each time").isIn(true, found);
+            assertThat(now).as("known corruption is reported in every run").isIn(true, found);
             found = now;
         }
         assertThat(found).isTrue();
         flip(stored.file(segments.get(0)), 150);
-        assertThat(stored.verify(known, turn, 25).ok()).as("it is whole again").isTrue();
+        assertThat(stored.verify(known, turn, 25).ok())
+                .as("after the segment is repaired")
+                .isTrue();
     }
 
-    @ParameterizedTest(name = "looked at alone: {0}")
+    @ParameterizedTest(name = "single backup: {0}")
     @ValueSource(booleans = {true, false})
-    void aSnapshotWhoseDataIsGoneTakesWithItWhatRestsOnIt(boolean alone) throws Exception {
+    void reportsRevisionsThatDependOnSnapshotWithMissingData(boolean alone) throws Exception {
         Files.delete(stored.file(base, "data.zst"));
 
         var findings = alone ? stored.verify(stored.find(base)) : stored.verify();
@@ -335,7 +337,7 @@ class ReviewTest {
         assertThat(findings.problems())
                 .singleElement()
                 .satisfies(problem -> {
-                    assertThat(problem.problem()).contains("the object is gone");
+                    assertThat(problem.problem()).contains("object not found");
                     assertThat(problem.affected().getLast().last())
                             .isEqualTo(segments.get(7).last());
                 });
@@ -343,7 +345,7 @@ class ReviewTest {
     }
 
     @Test
-    void whoIsOvertakenWhileHeLooksKeepsNothingOfWhatHeFinds() {
+    void savesNoResultsAfterLosingLock() {
         var turn = root.resolve("turn");
         var passes = new AtomicInteger();
 
@@ -360,12 +362,12 @@ class ReviewTest {
                                     }
                                 }));
 
-        assertThat(root.resolve("store/prod/proofs")).doesNotExist();
+        assertThat(root.resolve("store/prod/verifications")).doesNotExist();
         assertThat(turn).doesNotExist();
     }
 
     @Test
-    void betweenSnapshotsFromBeforeThereWasAnArchiveNothingIsMissing() throws Exception {
+    void reportsNoGapBetweenSnapshotsTakenBeforeArchiving() throws Exception {
         try (var plain = new StoredCluster(Files.createDirectory(root.resolve("plain")))) {
             plain.snapshot(NOON);
             var directory = Files.createDirectory(root.resolve("compacted"));
@@ -380,7 +382,7 @@ class ReviewTest {
     }
 
     @Test
-    void whatASnapshotHasIsNotLostWithTheArchive() throws Exception {
+    void revisionsInSnapshotSurviveLossOfArchive() throws Exception {
         try (var plain = new StoredCluster(Files.createDirectory(root.resolve("plain")))) {
             var archived = new HighWatermark.Archived(StoredCluster.LINEAGE, base.revision());
             var highest = new HighWatermark(Optional.empty(), Optional.of(archived));
@@ -392,7 +394,7 @@ class ReviewTest {
                 assertThat(plain.verify(highest, Optional.empty(), 100).problems())
                         .singleElement()
                         .satisfies(problem -> {
-                            assertThat(problem.problem()).contains("the store was set back");
+                            assertThat(problem.problem()).contains("the store was rolled back");
                             assertThat(problem.affected().isEmpty()).isEqualTo(there);
                         });
             }
@@ -400,7 +402,7 @@ class ReviewTest {
     }
 
     @Test
-    void everyFlippedBitOfAnArchivedSnapshotIsNamed() throws Exception {
+    void detectsEveryFlippedBitInStoredSnapshot() throws Exception {
         var data = stored.file(base, "data.zst");
         var size = Files.size(data);
         var scratch = ScratchDirectory.at(Files.createDirectories(root.resolve("scratch")));
@@ -412,7 +414,7 @@ class ReviewTest {
                     stored.backups.inspect(
                             base, VerificationLevel.CHECKSUM, scratch, TransferListener.none());
             assertThat(damage).as("bit %d of byte %d", bit, at).isPresent();
-            assertThat(damage.get().text()).contains("data.zst").contains("corrupt: its sha256 is");
+            assertThat(damage.get().text()).contains("data.zst").contains("corrupt: sha256 is");
             flip(data, at, bit);
         }
         assertThat(stored.verify().ok()).isTrue();

@@ -71,9 +71,9 @@ class SealedBackupTest {
         store.close();
     }
 
-    /// Nobody here could open it again to see that.
+    /// The upload cannot decrypt the object to detect this afterward.
     @Test
-    void aDiskThatGivesBackOtherBytesThanItTookMakesNoBackup() throws Exception {
+    void failsWhenSnapshotFileChangesOnDisk() throws Exception {
         var later =
                 GoldenBackup.draft(
                         file, NOON.plusSeconds(60), new AgeRecipients(List.of(RECIPIENT)));
@@ -82,12 +82,12 @@ class SealedBackupTest {
         Files.write(file, bytes);
 
         assertThatThrownBy(() -> backups.publish(file, later, key, GoldenBackup.around()))
-                .hasMessageContaining("does not give back");
+                .hasMessageContaining("changed on the local disk");
         assertThat(backups.catalogue().backups()).hasSize(1);
     }
 
     @Test
-    void nothingOfTheContentIsInTheStore() throws Exception {
+    void storeContainsNoPlaintext() throws Exception {
         var secret = "k/020".getBytes(StandardCharsets.UTF_8);
         assertThat(contains(Files.readAllBytes(file), secret)).isTrue();
 
@@ -100,13 +100,13 @@ class SealedBackupTest {
     }
 
     @Test
-    void theManifestSaysForWhomAndReadsBackTheSame() throws Exception {
+    void manifestListsRecipientsAndRoundTrips() throws Exception {
         assertThat(manifest.seal().map(Seal::recipients)).contains(List.of(RECIPIENT));
         assertThat(backups.catalogue().backups().getFirst().manifest()).isEqualTo(manifest);
     }
 
     @Test
-    void theRightIdentityFetchesWhatWasStored() throws Exception {
+    void fetchesWithCorrectIdentity() throws Exception {
         var target = directory.resolve("out.db");
 
         backups.openedBy(identity(RIGHT)).fetch(manifest, target, TransferListener.none());
@@ -115,7 +115,7 @@ class SealedBackupTest {
     }
 
     @Test
-    void withoutAnIdentityOrWithTheWrongOneNothingIsFetched() throws Exception {
+    void fetchesNothingWithMissingOrWrongIdentity() throws Exception {
         var target = directory.resolve("out.db");
 
         for (var others : List.of(AgeIdentities.NONE, identity(WRONG))) {
@@ -133,7 +133,7 @@ class SealedBackupTest {
     }
 
     @Test
-    void withoutAnIdentityTheStoredBytesAreVerifiedAndItStaysSound() throws Exception {
+    void verifiesChecksumWithoutIdentityAndKeepsLevel() throws Exception {
         var verdict = verify(AgeIdentities.NONE);
 
         assertThat(verdict.ok()).isTrue();
@@ -144,7 +144,7 @@ class SealedBackupTest {
     }
 
     @Test
-    void aFlippedBitIsFoundWithAndWithoutAnIdentity() throws Exception {
+    void detectsFlippedBitWithAndWithoutIdentity() throws Exception {
         var data =
                 directory
                         .resolve("store")
@@ -160,7 +160,7 @@ class SealedBackupTest {
     }
 
     @Test
-    void theCanaryOfAnotherBackupIsNamed() throws Exception {
+    void rejectsKeyCheckValueOfAnotherBackup() throws Exception {
         var other =
                 backups.publish(
                         file,

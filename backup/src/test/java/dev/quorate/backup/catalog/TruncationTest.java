@@ -33,8 +33,8 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/// Archived snapshots that end too early, wherever that is: they are called truncated, and nothing
-/// else. [SegmentTest] and [LocalSegmentTest] say the same of every byte of a segment.
+/// Tests that a stored snapshot that is cut at any offset is reported as truncated. [SegmentTest]
+/// and [LocalSegmentTest] test the same for segments.
 class TruncationTest {
     private static final int PAGE_BYTES = 4096;
     private static final int TRAILER_BYTES = 32;
@@ -78,7 +78,7 @@ class TruncationTest {
     }
 
     @Test
-    void anObjectThatWasCutIsTruncated() throws Exception {
+    void reportsTruncatedObject() throws Exception {
         var manifest = publish(AgeRecipients.NONE);
         var object = data(manifest, "data.zst");
         var whole = Files.readAllBytes(object);
@@ -94,7 +94,7 @@ class TruncationTest {
                         .get()
                         .extracting(Damage::problem)
                         .asString()
-                        .startsWith("it is truncated: %d of the ".formatted(length));
+                        .startsWith("data is truncated: %d of ".formatted(length));
             }
         }
         replace(object, whole);
@@ -108,7 +108,7 @@ class TruncationTest {
     }
 
     @Test
-    void anEncryptedOneIsTruncatedWithAndWithoutAnIdentity() throws Exception {
+    void reportsTruncatedEncryptedObjectWithAndWithoutIdentity() throws Exception {
         var manifest = publish(AgeTestKeys.RECIPIENTS);
         var object = data(manifest, "data.zst.age");
         var whole = Files.readAllBytes(object);
@@ -126,14 +126,14 @@ class TruncationTest {
                         .get()
                         .extracting(Damage::problem)
                         .asString()
-                        .startsWith("it is truncated: ");
+                        .startsWith("data is truncated: ");
             }
         }
     }
 
-    /// The member's own answer was cut, and everything that was written about it since is right.
+    /// The member's stream was cut, so the manifest's digests match the truncated file.
     @Test
-    void aSnapshotThatWasCutBeforeItWasArchivedIsTruncatedAtEveryPageBorder() throws Exception {
+    void reportsSnapshotTruncatedBeforeUploadAtEveryPageBoundary() throws Exception {
         var manifest = publish(AgeRecipients.NONE);
         int borders = 0;
 
@@ -143,7 +143,7 @@ class TruncationTest {
             replace(data(manifest, "data.zst"), packed);
             var consistent = with(manifest, digest(cut), digest(packed));
 
-            // With all pages there, what is missing is the sum over them that ends a snapshot.
+            // If all pages are present, only the SHA-256 trailer is missing.
             boolean allPages = length == snapshot.length - TRAILER_BYTES;
             assertThat(
                             backups.inspect(

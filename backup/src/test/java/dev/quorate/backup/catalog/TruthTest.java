@@ -36,7 +36,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// A backup is held against what members said of their data.
+/// Tests verification of a backup against the members' HashKV samples.
 class TruthTest {
     private static final int THEIRS = 1_234_567_890;
     private static final MemberId OTHER = new MemberId(2);
@@ -62,7 +62,7 @@ class TruthTest {
                 member, manifest.revision(), manifest.compactRevision(), hash, GoldenBackup.NOON);
     }
 
-    /// One that has the data of the backup.
+    /// Returns a sample that matches the backup.
     private HashKvSample agreeing(MemberId member) {
         return mark(member, (int) manifest.hashKv());
     }
@@ -99,14 +99,14 @@ class TruthTest {
                         TransferListener.none());
     }
 
-    /// A put of a new key, at a revision below 16,384.
+    /// Encodes a put of a new key at a revision below 16,384.
     private static byte[] put(long revision) {
         var low = (byte) (revision | 0x80);
         var high = (byte) (revision >>> 7);
         return new byte[] {0x0a, 1, 'k', 0x10, low, high, 0x18, low, high, 0x20, 1, 0x2a, 1, 'v'};
     }
 
-    /// One change behind the backup, after which two members had other data.
+    /// Archives one change after the backup, with mismatching samples from two members.
     private void archiveWrongChange() throws Exception {
         long revision = manifest.revision() + 1;
         var marks =
@@ -131,7 +131,7 @@ class TruthTest {
     }
 
     @Test
-    void changesThatAreWrongDoNotMakeABackupDamagedThatWasTrueBeforeThem() throws Exception {
+    void wrongChangesDoNotInvalidateHashVerifiedBackup() throws Exception {
         archive(agreeing(OTHER));
         verify();
         stored.log.delete(stored.log.catalogue().segments().getFirst());
@@ -161,17 +161,17 @@ class TruthTest {
     }
 
     @Test
-    void changesThatAreWrongMakeABackupDamagedThatNobodyVouchedFor() throws Exception {
+    void wrongChangesInvalidateBackupWithoutHashVerification() throws Exception {
         archiveWrongChange();
 
         assertThat(verify().level()).isEqualTo(VerificationLevel.DAMAGED);
         assertThat(stored.find(manifest).level()).isEqualTo(VerificationLevel.DAMAGED);
     }
 
-    /// Proofs lie in the clear: with a hash, somebody could tell whether a guess of encrypted data
-    /// is right.
+    /// Verification records are not encrypted, so a hash would let an attacker confirm a guess of
+    /// encrypted data.
     @Test
-    void whatIsKeptOfAContradictionHasNoHash() throws Exception {
+    void mismatchRecordContainsNoHash() throws Exception {
         archive(mark(new MemberId(1), THEIRS), mark(OTHER, THEIRS));
 
         verify();
@@ -184,7 +184,7 @@ class TruthTest {
     }
 
     @Test
-    void onlyWhatMembersSayTakesBackWhatTheySaidAgainstIt() throws Exception {
+    void onlyMatchingSampleClearsMismatch() throws Exception {
         archive(mark(new MemberId(1), THEIRS), mark(OTHER, THEIRS));
         verify();
 
@@ -198,55 +198,59 @@ class TruthTest {
         assertThat(verify().problem())
                 .get()
                 .asString()
-                .endsWith("no member was asked for its HashKV after it");
+                .endsWith("the archive has no HashKV sample for this snapshot");
         archive(agreeing(OTHER));
         assertThat(verify().ok()).isTrue();
         assertThat(stored.find(manifest).level()).isEqualTo(VerificationLevel.HASHKV);
     }
 
     @Test
-    void anObjectThatWasAwayForAWhileIsStillNotWhatMembersHad() throws Exception {
+    void mismatchSurvivesTemporarilyMissingObject() throws Exception {
         archive(mark(new MemberId(1), THEIRS), mark(OTHER, THEIRS));
         verify();
         var data = stored.file(manifest, "data.zst");
         var away = Files.move(data, root.resolve("away"));
-        assertThat(verify().problem()).get().asString().contains("gone");
+        assertThat(verify().problem()).get().asString().contains("object not found");
         Files.move(away, data);
 
         assertThat(verify(VerificationLevel.STRUCTURE).problem()).contains(Backup.CONTRADICTED);
         assertThat(stored.find(manifest).level()).isEqualTo(VerificationLevel.DAMAGED);
     }
 
-    /// It may be the member that is damaged: the backup stays what it is, and somebody has to look.
+    /// The member may be the corrupt side, so the backup keeps its level and the operator must
+    /// investigate.
     @Test
-    void whatOneMemberSaysAgainstItIsToldAndNotKept() throws Exception {
+    void reportsButDoesNotRecordMismatchWithOneMember() throws Exception {
         archive(mark(OTHER, THEIRS));
 
-        assertThat(verify().problem()).get().asString().contains("the only member that was asked");
+        assertThat(verify().problem()).get().asString().contains("the only sampled member");
         assertThat(stored.find(manifest).level()).isEqualTo(VerificationLevel.STRUCTURE);
         assertThat(stored.find(manifest).problem()).isEmpty();
     }
 
     @Test
-    void noMemberVouchesAloneForWhatItGave() throws Exception {
+    void sourceMemberCannotConfirmItsOwnSnapshot() throws Exception {
         archive(agreeing(manifest.source().member()));
 
         var verdict = verify();
 
         assertThat(verdict.level()).isEqualTo(VerificationLevel.STRUCTURE);
         assertThat(verdict.problem()).isEmpty();
-        assertThat(verdict.note()).get().asString().contains("the member that gave it");
+        assertThat(verdict.note())
+                .get()
+                .asString()
+                .contains("only the member that provided the snapshot");
     }
 
     @Test
-    void anotherMemberVouchesForIt() throws Exception {
+    void anotherMemberConfirmsSnapshot() throws Exception {
         archive(agreeing(OTHER));
 
         assertThat(verify().level()).isEqualTo(VerificationLevel.HASHKV);
     }
 
     @Test
-    void theOnlyMemberOfAClusterVouchesForIt() throws Exception {
+    void onlyMemberOfClusterConfirmsSnapshot() throws Exception {
         var card = GoldenBackup.card("uid-1");
         assertThat(card.members())
                 .extracting(ClusterManifest.Member::id)
@@ -258,7 +262,7 @@ class TruthTest {
     }
 
     @Test
-    void whatMembersSaidAndNobodyHereCanReadLeavesItSound() throws Exception {
+    void unreadableSamplesLeaveLevelAtStructure() throws Exception {
         archive(new SegmentEncryption(ChainKey.random(), AgeTestKeys.RECIPIENTS), agreeing(OTHER));
         expectSound("encrypted for " + AgeTestKeys.RECIPIENT);
 

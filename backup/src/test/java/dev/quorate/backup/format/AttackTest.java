@@ -44,8 +44,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/// What somebody can do who has a writer's credentials for the store and not the cluster's key: it
-/// is named, nothing of it is chosen, and what was good before is still offered.
+/// Simulates an attacker who can write to the store but does not have the cluster's key. Tampering
+/// is reported, planted objects are never selected, and intact backups remain available.
 class AttackTest {
     private static final SigningKey STRANGER = SigningKey.create();
 
@@ -70,7 +70,7 @@ class AttackTest {
     }
 
     @Test
-    void aPlantedSnapshotOfAStrangerIsShownAndNeverChosen() throws Exception {
+    void listsButNeverSelectsPlantedSnapshot() throws Exception {
         var planted = stored.snapshot(NOON.plusSeconds(7200), STRANGER);
 
         stored.expectNamed("signed by another key");
@@ -79,7 +79,7 @@ class AttackTest {
     }
 
     @Test
-    void aManifestThatAStrangerSignedAnewIsNotChosen() throws Exception {
+    void doesNotSelectManifestResignedWithUntrustedKey() throws Exception {
         var file = stored.file(newest, "manifest.json");
         var fields = CanonicalJson.read(Files.readAllBytes(file));
         fields.remove("signature");
@@ -93,7 +93,7 @@ class AttackTest {
     }
 
     @Test
-    void aManifestWithItsSignatureTakenOffIsNotChosen() throws Exception {
+    void doesNotSelectManifestWithSignatureRemoved() throws Exception {
         var file = stored.file(newest, "manifest.json");
         var fields = CanonicalJson.read(Files.readAllBytes(file));
         fields.remove("signature");
@@ -104,10 +104,10 @@ class AttackTest {
         assertThat(stored.chosen()).contains(good.id());
     }
 
-    /// In a long, a hundred times the second is less than nothing.
+    /// The second value overflows a long when multiplied by 100.
     @ParameterizedTest
     @ValueSource(longs = {1L << 50, 1_050_000_000_000_000_000L, Long.MAX_VALUE})
-    void aPlantedSizeTakesNobodysTurn(long bytes) throws Exception {
+    void plantedSizeDoesNotAffectSampling(long bytes) throws Exception {
         var planted = stored.snapshot(NOON.plusSeconds(7200), STRANGER);
         var file = stored.file(planted, "manifest.json");
         var fields = CanonicalJson.read(Files.readAllBytes(file));
@@ -130,7 +130,7 @@ class AttackTest {
     }
 
     @Test
-    void theDataOfAnotherBackupIsFound() throws Exception {
+    void detectsDataSwappedWithAnotherBackup() throws Exception {
         var other = GoldenBackup.unpack("3.7.3-history", Files.createDirectory(root.resolve("x")));
         var planted =
                 stored.backups.publish(
@@ -153,8 +153,8 @@ class AttackTest {
     }
 
     @Test
-    void anOldManifestIsNoNewerBackup() throws Exception {
-        // Replayed under a later time, so that it would be the newest.
+    void rejectsOldManifestReplayedAsNewerBackup() throws Exception {
+        // Copy the backup to a later time, so that it would be the newest.
         var later = new BackupId(NOON.plusSeconds(9000), good.revision());
         var folder =
                 Objects.requireNonNull(
@@ -164,25 +164,25 @@ class AttackTest {
         copy(stored.file(good, "manifest.json"), folder.resolve("manifest.json"));
         copy(stored.file(good, "data.zst"), folder.resolve("data.zst"));
 
-        stored.expectNamed("another's place");
+        stored.expectNamed("stored under the wrong name");
 
         assertThat(stored.chosen()).contains(newest.id());
     }
 
     @Test
-    void aBackupOfAnotherClusterOrLineageIsNotTakenForOurs() throws Exception {
+    void rejectsBackupOfAnotherClusterOrLineage() throws Exception {
         var elsewhere = root.resolve("store/prod/snapshots/00000000000000ff-ffff");
         copy(
                 stored.file(newest, "manifest.json"),
                 elsewhere.resolve(newest.id().folder()).resolve("manifest.json"));
 
-        stored.expectNamed("another's place");
+        stored.expectNamed("stored under the wrong name");
 
         assertThat(stored.chosen()).contains(newest.id());
     }
 
     @Test
-    void aPlantedSegmentIsNotRead() throws Exception {
+    void ignoresPlantedSegment() throws Exception {
         stored.segments(segments.getLast().end(), 2, STRANGER);
 
         stored.expectNamed("signed by another key");
@@ -191,10 +191,10 @@ class AttackTest {
     }
 
     @Test
-    void aSegmentInThePlaceOfAnotherIsNotRead() throws Exception {
+    void ignoresSegmentStoredUnderWrongName() throws Exception {
         copy(stored.file(segments.get(1)), stored.file(segments.get(2)));
 
-        var findings = stored.expectNamed("not in its place");
+        var findings = stored.expectNamed("is stored under the wrong name");
 
         assertThat(findings.problems())
                 .anySatisfy(problem -> assertThat(problem.affected()).isNotEmpty());
@@ -202,8 +202,8 @@ class AttackTest {
     }
 
     @Test
-    void aSegmentOfAnotherChainOfOurOwnIsNotMixedIn() throws Exception {
-        // Rightly signed, of the same revisions, from a history that was rolled back.
+    void doesNotMixInTrustedSegmentFromAnotherChain() throws Exception {
+        // Validly signed and with the same revisions, but from a history that was rolled back.
         Files.delete(stored.file(segments.get(2)));
         stored.segments(
                 new LogPosition(
@@ -219,7 +219,7 @@ class AttackTest {
     }
 
     @Test
-    void aSegmentThatWasCutOffIsNamedTruncated() throws Exception {
+    void reportsTruncatedSegment() throws Exception {
         var file = stored.file(segments.get(3));
         var bytes = Files.readAllBytes(file);
         replace(file, Arrays.copyOf(bytes, bytes.length - 100));
@@ -228,7 +228,7 @@ class AttackTest {
     }
 
     @Test
-    void aSegmentTakenAwayFromTheMiddleIsMissed() throws Exception {
+    void reportsMissingMiddleSegment() throws Exception {
         Files.delete(stored.file(segments.get(1)));
 
         var findings = stored.verify();
@@ -240,15 +240,15 @@ class AttackTest {
     }
 
     @Test
-    void aBeginningTakenAwayIsMissed() throws Exception {
+    void reportsMissingFirstSegment() throws Exception {
         Files.delete(stored.file(segments.get(0)));
 
         stored.expectNamed("missing");
     }
 
-    /// Who continues the chain can tell, though he cannot read it.
+    /// The chain key is enough to detect this; no identity is needed.
     @Test
-    void aBeginningOfAnEncryptedLogTakenAwayIsMissed() throws Exception {
+    void reportsMissingFirstSegmentOfEncryptedArchive() throws Exception {
         var sealing = new SegmentEncryption(ChainKey.random(), AgeTestKeys.RECIPIENTS);
         try (var sealed =
                 new StoredCluster(Files.createDirectory(root.resolve("sealed")), sealing)) {
@@ -274,9 +274,9 @@ class AttackTest {
         }
     }
 
-    /// While etcd compacts, no later snapshot has what the first ones had.
+    /// Because of compaction, later snapshots do not contain the history of the first ones.
     @Test
-    void theFirstSnapshotsTakenAwayAreMissed() throws Exception {
+    void reportsMissingFirstSnapshots() throws Exception {
         try (var compacted = new StoredCluster(Files.createDirectory(root.resolve("compacted")))) {
             var behind = compacted.segments(compacted.start(40), 4);
             GoldenBackup.publish(
@@ -289,7 +289,7 @@ class AttackTest {
                     .singleElement()
                     .satisfies(problem -> {
                         assertThat(problem.problem())
-                                .startsWith("the snapshots before revision 81 are missing");
+                                .startsWith("snapshots before revision 81 are missing");
                         assertThat(problem.affected())
                                 .singleElement()
                                 .satisfies(lost -> {
@@ -305,7 +305,7 @@ class AttackTest {
     }
 
     @Test
-    void aSnapshotThatIsStillBeingTakenIsNotMissed() throws Exception {
+    void doesNotReportPendingBaseSnapshotAsMissing() throws Exception {
         long kept = segments.getLast().last();
         long start = kept + 50;
         stored.segments(stored.start(start), 1);
@@ -326,14 +326,19 @@ class AttackTest {
                 .singleElement()
                 .returns(kept + 1, RecoveryWindow.Hole::first)
                 .returns(start + 10, RecoveryWindow.Hole::last);
-        stored.expectNamed("missing, and nobody recorded why");
+        stored.expectNamed("missing, and no gap is recorded");
     }
 
     @Test
-    void aGapFurtherOnDoesNotExplainWhyABeginningIsMissing() throws Exception {
+    void laterGapDoesNotExplainMissingFirstSegment() throws Exception {
         long last = segments.getLast().last();
         stored.log.record(
-                new Gap(StoredCluster.LINEAGE, last + 1, last + 9, "the store was away", NOON),
+                new Gap(
+                        StoredCluster.LINEAGE,
+                        last + 1,
+                        last + 9,
+                        "the store was unreachable",
+                        NOON),
                 stored.key);
         Files.delete(stored.file(segments.get(0)));
 
@@ -341,7 +346,7 @@ class AttackTest {
     }
 
     @Test
-    void aStoreThatWasSetBackIsNoticed() throws Exception {
+    void detectsRolledBackStore() throws Exception {
         var highest =
                 new HighWatermark(
                         Optional.of(newest.id()),
@@ -360,16 +365,16 @@ class AttackTest {
                         problem -> assertThat(problem.object()).isEqualTo(newest.id().toString()))
                 .anySatisfy(problem -> {
                     assertThat(problem.object()).startsWith("log/");
-                    assertThat(problem.problem()).contains("set back");
+                    assertThat(problem.problem()).contains("rolled back");
                     assertThat(problem.affected().getFirst().first())
                             .isEqualTo(segments.get(3).first());
                 });
         assertThat(findings.good()).contains(good.id());
     }
 
-    /// Nobody but the recovery recipients can open one, and they may need it long after.
+    /// Only the recovery recipients can decrypt the escrow, and they may need it much later.
     @Test
-    void anEscrowThatThisManagerHasNotStoredIsNamed() throws Exception {
+    void reportsEscrowThatThisManagerDidNotUpload() throws Exception {
         var home = StateDirectory.open(root.resolve("home")).newCluster("prod");
         var known = Known.of(home, new HighWatermark(Optional.of(newest.id()), Optional.empty()));
         assertThat(stored.backups.keepEscrow(home, AgeTestKeys.RECIPIENTS)).isEmpty();
@@ -383,7 +388,7 @@ class AttackTest {
     }
 
     @Test
-    void aPlantedGapExplainsNothing() throws Exception {
+    void ignoresPlantedGap() throws Exception {
         Files.delete(stored.file(segments.get(1)));
         stored.log.record(
                 new Gap(
@@ -401,7 +406,7 @@ class AttackTest {
     }
 
     @Test
-    void hugeAndHostileDocumentsAreNamedAndHideNothing() throws Exception {
+    void reportsOversizedOrMaliciousDocumentsAndStillListsOthers() throws Exception {
         var deep = "[".repeat(200_000).getBytes(StandardCharsets.UTF_8);
         replace(stored.file(newest, "manifest.json"), deep);
         stored.expectNamed("manifest.json");
@@ -412,7 +417,7 @@ class AttackTest {
     }
 
     @Test
-    void anIdentityThatDoesNotFitIsToldFromDamage() throws Exception {
+    void distinguishesWrongIdentityFromCorruption() throws Exception {
         var sealing = new SegmentEncryption(ChainKey.random(), AgeTestKeys.RECIPIENTS);
         try (var sealed =
                 new StoredCluster(Files.createDirectory(root.resolve("sealed")), sealing)) {

@@ -36,8 +36,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// What somebody can do who has a writer's credentials for the store and not the cluster's key, to
-/// the records beside its backups: the cards of cluster and lineage, holds and proofs.
+/// Simulates an attacker who can write to the store but does not have the cluster's key, and who
+/// tampers with cluster and lineage manifests, holds and verification records.
 class PlantedRecordsTest {
     private static final SigningKey STRANGER = SigningKey.create();
 
@@ -61,7 +61,7 @@ class PlantedRecordsTest {
     }
 
     @Test
-    void aCardThatIsNotOursStopsNothingInAFolderThatIs() throws Exception {
+    void untrustedClusterManifestDoesNotBlockOwnRepository() throws Exception {
         var file = root.resolve("store/prod/cluster.json");
         var ours = GoldenBackup.card("uid-1");
         assertThat(stored.backups.claim(ours, stored.key)).isEmpty();
@@ -86,7 +86,7 @@ class PlantedRecordsTest {
     }
 
     @Test
-    void aCardThatIsNotOursKeepsUsOutOfAFolderWithoutBackupsOfOurs() throws Exception {
+    void untrustedClusterManifestBlocksRepositoryWithoutOwnBackups() throws Exception {
         stored.backups.claim(GoldenBackup.card("uid-1"), stored.key);
 
         assertThatThrownBy(() -> stored.backups.claim(GoldenBackup.card("uid-2"), STRANGER))
@@ -109,9 +109,10 @@ class PlantedRecordsTest {
                                         .isEqualTo(ErrorCode.STORE_DOCUMENT_DAMAGED));
     }
 
-    /// Whoever took the folder would replace what the other keeps there only once.
+    /// A cluster that took over the repository would overwrite the owner's only copy of some
+    /// objects.
     @Test
-    void aFolderThatLostItsCardIsStillThatOfItsBackups() throws Exception {
+    void backupsDetermineOwnerWhenClusterManifestIsMissing() throws Exception {
         assertThatThrownBy(() -> stored.backups.claim(GoldenBackup.card("uid-2"), STRANGER))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
@@ -125,21 +126,21 @@ class PlantedRecordsTest {
     }
 
     @Test
-    void aHoldOfAStrangerHoldsNothing() throws Exception {
+    void ignoresHoldSignedByAnotherKey() throws Exception {
         stored.backups.hold(good, "wanted", stored.key);
         assertThat(stored.verify().ok()).isTrue();
         expectHeld(stored.store, true);
 
         stored.backups.hold(good, "planted", STRANGER);
 
-        stored.expectNamed("hold.json: it is signed by another key");
+        stored.expectNamed("hold.json: the hold is signed by another key");
         expectHeld(stored.store, false);
         assertThat(stored.backups.release(good)).isTrue();
         assertThat(stored.verify().ok()).isTrue();
     }
 
     @Test
-    void aHoldThatMayBeOursAndDamagedStillHolds() throws Exception {
+    void corruptHoldStillProtectsBackup() throws Exception {
         stored.backups.hold(good, "wanted", stored.key);
         var file = stored.file(good, "hold.json");
         var bytes = Files.readAllBytes(file);
@@ -166,7 +167,7 @@ class PlantedRecordsTest {
         expectHeld(OneObjectOtherwise.lost(stored.store, "hold.json", 0), true);
     }
 
-    /// By the listing, and by the last look before a removal.
+    /// Checks both the catalog and the direct check that precedes a deletion.
     private void expectHeld(BackupStore store, boolean held) throws IOException {
         var backups = BackupRepository.open(store, GoldenBackup.CLUSTER);
         assertThat(backups.catalogue().backups())
@@ -177,7 +178,7 @@ class PlantedRecordsTest {
     }
 
     @Test
-    void aPlantedCardOfALineageLeadsNowhere() throws Exception {
+    void ignoresPlantedLineageManifest() throws Exception {
         var planted = Lineages.successor(StoredCluster.LINEAGE);
         stored.backups.openLineage(
                 new LineageManifest(
@@ -188,7 +189,8 @@ class PlantedRecordsTest {
                         NOON),
                 STRANGER);
 
-        stored.expectNamed("%s.json: it is signed by another key".formatted(planted));
+        stored.expectNamed(
+                "%s.json: the lineage manifest is signed by another key".formatted(planted));
         assertThat(
                         stored.backups
                                 .lineages(stored.key.verifyingKey())
@@ -197,7 +199,7 @@ class PlantedRecordsTest {
     }
 
     @Test
-    void aPlantedProofHidesNoDamageAndProvesNothing() throws Exception {
+    void plantedVerificationRecordNeitherHidesCorruptionNorRaisesLevel() throws Exception {
         stored.backups.record(proof(VerificationLevel.DAMAGED, 10), stored.key);
         stored.backups.record(proof(VerificationLevel.STRUCTURE, 20), STRANGER);
         stored.backups.record(proof(VerificationLevel.RESTORED, 30), STRANGER);
@@ -207,58 +209,59 @@ class PlantedRecordsTest {
     }
 
     @Test
-    void aPlantedProofIsNamedThoughANewerOneOfOursHidesIt() throws Exception {
+    void reportsPlantedVerificationRecordOlderThanTrustedOne() throws Exception {
         stored.backups.record(proof(VerificationLevel.STRUCTURE, -3600), STRANGER);
 
-        stored.expectNamed(".json: it is signed by another key");
+        stored.expectNamed(".json: the record is signed by another key");
 
         assertThat(stored.verify(stored.find(newest)).problems())
                 .singleElement()
-                .satisfies(problem -> assertThat(problem.object()).contains("/proofs/"));
+                .satisfies(problem -> assertThat(problem.object()).contains("/verifications/"));
         assertThat(stored.verify(stored.find(good)).ok()).isTrue();
         assertThat(stored.chosen()).contains(newest.id());
     }
 
     @Test
-    void aPlantedDrillIsNamed() throws Exception {
+    void reportsPlantedDrillRecord() throws Exception {
         var file =
-                root.resolve("store/prod/proofs")
+                root.resolve("store/prod/verifications")
                         .resolve(StoredCluster.LINEAGE.text())
                         .resolve("drills/20260102T130000.000Z.json");
 
         replace(file, SignedJson.write(Map.of("format", 1), STRANGER));
-        stored.expectNamed("drills/20260102T130000.000Z.json: it is signed by another key");
+        stored.expectNamed("drills/20260102T130000.000Z.json: the record is signed by another key");
 
         replace(file, new byte[] {1});
-        stored.expectNamed("drills/20260102T130000.000Z.json: it cannot be read");
+        stored.expectNamed("drills/20260102T130000.000Z.json: cannot be read");
 
         replace(file, SignedJson.write(Map.of("format", 2), stored.key));
-        assertThat(stored.verify().problems()).as("one of a newer Quorate").isEmpty();
+        assertThat(stored.verify().problems()).as("a record in a newer format").isEmpty();
     }
 
     @Test
-    void aProofOfAnotherBackupOrUnderAnotherNameProvesNothing() throws Exception {
+    void ignoresVerificationRecordStoredUnderWrongName() throws Exception {
         stored.backups.record(proof(VerificationLevel.HASHKV, 10), stored.key);
         assertThat(level(newest)).isEqualTo(VerificationLevel.HASHKV);
         var own =
-                root.resolve("store/prod/proofs")
+                root.resolve("store/prod/verifications")
                         .resolve(StoredCluster.LINEAGE.text())
                         .resolve(newest.id().folder());
         Path proof;
         try (var files = Files.list(own)) {
             proof =
-                    files.filter(file -> file.getFileName().toString().startsWith("true-"))
+                    files.filter(file -> file.getFileName().toString().startsWith("hashkv-"))
                             .findFirst()
                             .orElseThrow();
         }
         copy(proof, own.resolveSibling(good.id().folder()).resolve(proof.getFileName()));
-        copy(proof, own.resolve("drilled-20260102T130000.000Z.json"));
+        copy(proof, own.resolve("restored-20260102T130000.000Z.json"));
 
         assertThat(level(good)).isEqualTo(VerificationLevel.STRUCTURE);
         assertThat(level(newest)).isEqualTo(VerificationLevel.HASHKV);
         assertThat(stored.verify().problems())
                 .hasSize(2)
-                .allSatisfy(problem -> assertThat(problem.problem()).contains("another's place"));
+                .allSatisfy(problem ->
+                        assertThat(problem.problem()).contains("stored under the wrong name"));
     }
 
     private VerificationRecord proof(VerificationLevel level, long seconds) {

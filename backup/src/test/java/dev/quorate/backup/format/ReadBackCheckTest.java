@@ -31,7 +31,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 
-/// A store that took a snapshot and gives something else.
+/// Tests uploads to a store that returns different bytes than it received.
 class ReadBackCheckTest {
     private static final AgeRecipients SEALED =
             new AgeRecipients(
@@ -57,7 +57,7 @@ class ReadBackCheckTest {
     }
 
     @Test
-    void anotherBitIsNoBackup() {
+    void rejectsFlippedBit() {
         for (var recipients : List.of(AgeRecipients.NONE, SEALED)) {
             for (int place = 0; place < 32; place++) {
                 int at = place;
@@ -72,7 +72,7 @@ class ReadBackCheckTest {
     }
 
     @Test
-    void aByteLessOrMoreIsNoBackup() {
+    void rejectsWrongLength() {
         for (var recipients : List.of(AgeRecipients.NONE, SEALED)) {
             assertRefused(recipients, given -> Arrays.copyOf(given, given.length - 1));
             assertRefused(recipients, given -> Arrays.copyOf(given, given.length + 1));
@@ -81,7 +81,7 @@ class ReadBackCheckTest {
     }
 
     @Test
-    void nothingIsNoBackup() {
+    void rejectsMissingObject() {
         for (var recipients : List.of(AgeRecipients.NONE, SEALED)) {
             assertRefused(
                     recipients,
@@ -102,7 +102,7 @@ class ReadBackCheckTest {
                                 GoldenBackup.draft(file, takenAt, recipients),
                                 key,
                                 GoldenBackup.around()))
-                .hasMessageContaining("the store does not give back");
+                .hasMessageContaining("failed the read-back check");
         assertThat(store.asked).isTrue();
     }
 

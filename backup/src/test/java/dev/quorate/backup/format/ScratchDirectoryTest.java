@@ -35,10 +35,10 @@ class ScratchDirectoryTest {
     }
 
     @Test
-    void removesWhatDeadProcessesLeftAndNothingElse() throws Exception {
+    void deletesOnlyFilesOfExitedProcesses() throws Exception {
         var own = Files.createFile(ScratchDirectory.at(directory).file());
         var self = ProcessHandle.current().pid();
-        // Whatever a clock that was set since says of the start of this process.
+        // A change of the wall clock must not make this process look like another one.
         var ofOwnStart = made(self, ProcessStart.of(self).orElseThrow().ticks(), HERE, 1);
         var left = made(ended(), 1, HERE, 2);
         var reused = made(self, 1, HERE, 3);
@@ -58,9 +58,9 @@ class ScratchDirectoryTest {
         assertThat(foreign).exists();
     }
 
-    /// So a command outside of a container and the daemon in it see each other.
+    /// This is how a command on the host and a daemon in a container see each other's files.
     @Test
-    void leavesTheFilesOfAnotherContainerAloneForAsLongAsTheyMayBeInUse() throws Exception {
+    void keepsRecentFilesFromAnotherPidNamespace() throws Exception {
         var used = made(ended(), 1, "1", 1);
         var left = made(ended(), 1, "1", 2);
         Files.setLastModifiedTime(left, FileTime.from(Instant.now().minus(Duration.ofHours(2))));
@@ -72,13 +72,13 @@ class ScratchDirectoryTest {
     }
 
     @Test
-    void saysBeforehandThatThereIsNotEnoughSpace() {
+    void reportsInsufficientSpaceInAdvance() {
         assertThatThrownBy(() -> ScratchDirectory.at(directory).require(Long.MAX_VALUE))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
                         refused -> {
-                            assertThat(refused.problem()).contains("bytes free");
-                            // Another home does not know the cluster.
+                            assertThat(refused.problem()).contains("not enough space in");
+                            // A different state directory would not know the cluster.
                             assertThat(refused.remedy()).doesNotContain("QUORATE_HOME");
                         });
     }

@@ -36,7 +36,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.LongStream;
 
-/// The log in a store: what is read of it whatever others put there.
+/// Tests reading the archive from a store that also contains overlapping, corrupt or planted
+/// objects.
 class ChangeLogTest {
     private static final SigningKey KEY = SigningKey.create();
     private static final LogPosition START = LogPosition.start(Segments.LINEAGE, 1);
@@ -105,7 +106,7 @@ class ChangeLogTest {
     }
 
     @Test
-    void segmentsAreReadAsOneLog() throws Exception {
+    void readsSegmentsAsOneSequence() throws Exception {
         var one = put(START, 10);
         var two = put(one.end(), 1);
         put(two.end(), 20);
@@ -120,12 +121,12 @@ class ChangeLogTest {
     }
 
     @Test
-    void whatIsKnownOfSegmentsIsNotAskedOfTheStoreAgain() throws Exception {
+    void doesNotFetchCachedFootersAgain() throws Exception {
         var one = put(START, 10);
         var two = put(one.end(), 10);
         var cached = log.cachedIn(root.resolve("cache"));
         var first = cached.catalogue();
-        // Only the listing needs to be as it was.
+        // With cached footers, only the listing has to be unchanged.
         var file = inStore(one);
         var hidden = new byte[(int) Files.size(file)];
         Files.delete(file);
@@ -147,7 +148,7 @@ class ChangeLogTest {
     }
 
     @Test
-    void whatCannotBeReadOfThatIsAskedOfTheStore() throws Exception {
+    void fetchesFootersWhenCacheIsUnreadable() throws Exception {
         put(START, 10);
         var unreadable = Files.createDirectory(root.resolve("cache"));
 
@@ -155,7 +156,7 @@ class ChangeLogTest {
     }
 
     @Test
-    void nothingIsKeptInTheHomeOfANewerQuorate() throws Exception {
+    void doesNotCacheInStateDirectoryOfNewerVersion() throws Exception {
         put(START, 10);
         var home = StateDirectory.open(root.resolve("home")).newCluster("test");
         var identity = root.resolve("home/instance.json");
@@ -171,7 +172,7 @@ class ChangeLogTest {
     }
 
     @Test
-    void overlappingSegmentsOfTwoArchiversGiveEachRevisionOnce() throws Exception {
+    void returnsEachRevisionOnceFromOverlappingSegments() throws Exception {
         var one = put(START, 10);
         put(one.end(), 10);
         var other = put(START, 7);
@@ -185,7 +186,7 @@ class ChangeLogTest {
     }
 
     @Test
-    void aDamagedSegmentIsNamedAndAnotherThatCoversItIsRead() throws Exception {
+    void reportsCorruptSegmentAndReadsOverlappingOne() throws Exception {
         var one = put(START, 10);
         put(one.end(), 10);
         var other = put(START, 7);
@@ -202,9 +203,9 @@ class ChangeLogTest {
                 .allMatch(key -> key.text().endsWith(damaged.name().toString()));
     }
 
-    /// One archiver came back for a while after another had begun a chain of its own.
+    /// One archiver resumed briefly after another had started its own chain.
     @Test
-    void fromTheMiddleOfTwoChainsTheOneThatEndsLaterIsRead() throws Exception {
+    void prefersChainThatEndsLater() throws Exception {
         var one = put(START, 10);
         put(one.end(), 10);
         var other = put(LogPosition.start(Segments.LINEAGE, 8), 5);
@@ -212,12 +213,14 @@ class ChangeLogTest {
         put(another.end(), 22);
 
         assertThat(read(12)).isEqualTo(range(13, 40));
-        assertThat(read(11)).as("where a segment of the shorter begins").isEqualTo(range(12, 40));
+        assertThat(read(11))
+                .as("at a segment boundary of the shorter chain")
+                .isEqualTo(range(12, 40));
         assertThat(read(1)).isEqualTo(range(2, 21));
     }
 
     @Test
-    void aDamagedSegmentDoesNotKeepAnotherChainFromBeingRead() throws Exception {
+    void corruptSegmentDoesNotBlockAnotherChain() throws Exception {
         var one = put(START, 10);
         var damaged = put(one.end(), 10);
         put(damaged.end(), 30);
@@ -236,7 +239,7 @@ class ChangeLogTest {
     }
 
     @Test
-    void theLogEndsBeforeADamagedSegment() throws Exception {
+    void stopsBeforeCorruptSegment() throws Exception {
         var one = put(START, 10);
         var damaged = put(one.end(), 10);
         put(damaged.end(), 10);
@@ -250,7 +253,7 @@ class ChangeLogTest {
     }
 
     @Test
-    void aMissingSegmentParts() throws Exception {
+    void missingSegmentSplitsRun() throws Exception {
         var one = put(START, 10);
         var lost = put(one.end(), 10);
         put(lost.end(), 10);
@@ -262,7 +265,7 @@ class ChangeLogTest {
     }
 
     @Test
-    void whatIsPlantedSwappedOrCutIsNamedInTheCatalogue() throws Exception {
+    void catalogReportsPlantedSwappedAndTruncatedSegments() throws Exception {
         var one = put(START, 10);
         var two = put(one.end(), 10);
         var bytes = Files.readAllBytes(one.file());
@@ -283,11 +286,11 @@ class ChangeLogTest {
                 .hasSize(6)
                 .anyMatch(reason -> reason.startsWith("is signed by another key"))
                 .anyMatch(reason ->
-                        reason.startsWith("is not in its place: it holds the revisions 22"))
+                        reason.startsWith("is stored under the wrong name: contains revisions 22"))
                 .anyMatch(reason ->
-                        reason.startsWith("is not in its place: it holds the revisions 2 "))
+                        reason.startsWith("is stored under the wrong name: contains revisions 2 "))
                 .anyMatch(reason -> reason.startsWith("is truncated"))
-                .anyMatch(reason -> reason.startsWith("is no segment"));
+                .anyMatch(reason -> reason.startsWith("is not a segment"));
         assertThat(read(1)).isEqualTo(range(2, 21));
         assertThat(log.newest(Segments.LINEAGE).orElseThrow().last()).isEqualTo(21);
     }
@@ -297,9 +300,9 @@ class ChangeLogTest {
     }
 
     @Test
-    void aHistoryOfOtherContentIsNotContinued() throws Exception {
+    void doesNotContinueIntoDifferentHistory() throws Exception {
         var one = put(START, 10);
-        // Signed by the right key, at the right revision, and of another chain.
+        // The key and revision are right, but the segment belongs to another chain.
         put(
                 new LogPosition(
                         Segments.LINEAGE, 11, ChainHash.start(Segments.LINEAGE, 5, ChainKey.NONE)),
@@ -307,23 +310,22 @@ class ChangeLogTest {
         var unusable = new ArrayList<Unusable>();
 
         assertThat(read(1, unusable)).isEqualTo(range(2, 11));
-        assertThat(unusable.getFirst().reason())
-                .contains("another than that of the segments before");
+        assertThat(unusable.getFirst().reason()).contains("differs from the preceding segments");
         assertThat(log.catalogue().runs()).hasSize(2);
         assertThat(one.end().revision()).isEqualTo(11);
     }
 
     @Test
-    void publishingTwiceIsPublishingOnce() throws Exception {
+    void uploadIsIdempotent() throws Exception {
         var one = put(START, 10);
         put(one);
 
         assertThat(log.catalogue().segments()).hasSize(1);
     }
 
-    /// An upload that arrived damaged is under the name of the segment.
+    /// A corrupted upload occupies the segment's name.
     @Test
-    void aDamagedCopyIsReplacedByTheSegmentItself() throws Exception {
+    void uploadReplacesCorruptCopy() throws Exception {
         var sealed = put(START, 10);
         var there = inStore(sealed);
         Files.write(there, new byte[] {1, 2, 3});
@@ -334,13 +336,12 @@ class ChangeLogTest {
     }
 
     @Test
-    void gapsKeepTheirNames() throws Exception {
+    void recordsGapsAndRejectsUntrustedOnes() throws Exception {
         var gap = new Gap(Segments.LINEAGE, 12, 40, "the store was on fire", Segments.NOON);
         log.record(gap, KEY);
         log.record(gap, KEY);
         log.record(
-                new Gap(Segments.LINEAGE, 50, 50, "a stranger says", Segments.NOON),
-                SigningKey.create());
+                new Gap(Segments.LINEAGE, 50, 50, "planted", Segments.NOON), SigningKey.create());
 
         assertThat(log.catalogue().gaps()).containsExactly(gap);
         assertThat(log.catalogue().unusable().getFirst().reason())
@@ -348,7 +349,7 @@ class ChangeLogTest {
     }
 
     @Test
-    void theHashBeforeTheLastRevisionIsThatOfAShorterSegment() throws Exception {
+    void hashBeforeLastRevisionMatchesShorterSegment() throws Exception {
         var nine = Segments.seal(local, START, 9, KEY);
         put(START, 10);
         var newest = log.newest(Segments.LINEAGE).orElseThrow();

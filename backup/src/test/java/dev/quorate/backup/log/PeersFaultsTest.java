@@ -32,7 +32,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.LongStream;
 
-/// Faults that the leading backup tool for etcd was found to have, as what goes right here.
+/// Regression tests for defects that are known from another widely used etcd backup tool.
 class PeersFaultsTest {
     @TempDir private Path root;
     private StoredCluster stored;
@@ -59,7 +59,7 @@ class PeersFaultsTest {
                         stored.log.catalogue(), StoredCluster.LINEAGE, base.revision(), scratch)) {
             while (cursor.nextRevision()) {
                 while (cursor.nextEvent()) {
-                    // Every change, to its end.
+                    // Read every event.
                 }
                 revisions.add(cursor.revision());
             }
@@ -72,7 +72,7 @@ class PeersFaultsTest {
     }
 
     @Test
-    void segmentsThatOverlapAfterAChangeOfTheWriterGiveEachChangeOnce() throws Exception {
+    void returnsEachChangeOnceAfterWriterChange() throws Exception {
         var other =
                 Segments.seal(
                         Files.createDirectory(root.resolve("other")),
@@ -85,7 +85,7 @@ class PeersFaultsTest {
     }
 
     @Test
-    void aMissingSegmentEndsTheHistoryBeforeItAndNothingBehindItIsApplied() throws Exception {
+    void appliesNothingAfterMissingSegment() throws Exception {
         Files.delete(stored.file(segments.get(2)));
 
         assertThat(read()).isEqualTo(upTo(segments.get(1).last()));
@@ -94,7 +94,7 @@ class PeersFaultsTest {
     }
 
     @Test
-    void aFlippedBitOrACutEndLeavesTheGoodPartBeforeIt() throws Exception {
+    void readsIntactPrefixBeforeCorruptOrTruncatedSegment() throws Exception {
         var file = stored.file(segments.getLast());
         var bytes = Files.readAllBytes(file);
         var flipped = bytes.clone();
@@ -108,7 +108,7 @@ class PeersFaultsTest {
     }
 
     @Test
-    void aValueOfThreeMegabytesIsArchivedLikeAnyOther() throws Exception {
+    void archivesThreeMegabyteValue() throws Exception {
         var value = new byte[3_000_025];
         Arrays.fill(value, (byte) 7);
         var local = Files.createDirectory(root.resolve("large"));
@@ -125,7 +125,7 @@ class PeersFaultsTest {
     }
 
     @Test
-    void aClusterWhoseNameBeginsLikeAnothersSeesNothingOfIt() throws Exception {
+    void isolatesClustersWhoseNamesSharePrefix() throws Exception {
         var sibling = BackupRepository.open(stored.store, "prod-events");
         var directory = Files.createDirectory(root.resolve("sibling"));
         var file = GoldenBackup.unpack("3.6.16-compacted", directory);
@@ -144,7 +144,7 @@ class PeersFaultsTest {
     }
 
     @Test
-    void whatCannotBeReadWhileItIsStoredIsNeverPublished() throws Exception {
+    void neverPublishesFileThatChangesDuringUpload() throws Exception {
         var directory = Files.createDirectory(root.resolve("cut"));
         var file = GoldenBackup.unpack("3.7.3-history", directory);
         var draft = GoldenBackup.draft(file, NOON.plusSeconds(5));
@@ -154,20 +154,20 @@ class PeersFaultsTest {
 
         assertThatThrownBy(() ->
                         stored.backups.publish(file, draft, stored.key, GoldenBackup.around()))
-                .hasMessageContaining("does not give back the snapshot");
+                .hasMessageContaining("changed on the local disk");
         assertThat(stored.catalogue().backups()).hasSize(1);
         assertThat(stored.catalogue().orphans()).isEmpty();
 
         var sealed = Segments.seal(directory, segments.getLast().end(), 3, stored.key);
         Files.delete(sealed.file());
         assertThatThrownBy(() -> stored.log.publish(sealed))
-                .hasMessageContaining("has lost or changed");
+                .hasMessageContaining("the local file is missing or corrupt");
         assertThat(stored.log.catalogue().segments()).hasSize(4);
         assertThat(stored.log.catalogue().unusable()).isEmpty();
     }
 
     @Test
-    void whatWasBeingWrittenWhenThePowerWentIsNoPartOfTheChain() throws Exception {
+    void ignoresPartialFilesLeftByPowerLoss() throws Exception {
         var folder = root.resolve("store/prod/log").resolve(StoredCluster.LINEAGE.text());
         var next = Segments.seal(root.resolve("local"), segments.getLast().end(), 3, stored.key);
         var bytes = Files.readAllBytes(next.file());
@@ -178,7 +178,7 @@ class PeersFaultsTest {
     }
 
     @Test
-    void anEmptyOrMistypedStoreIsNoSuccess() throws Exception {
+    void emptyOrMistypedStoreIsNotReportedAsSuccess() throws Exception {
         var empty =
                 Stores.openOrCreate(
                         new StoreAddress.Directory(root.resolve("empty")), StoreSettings.DEFAULT);

@@ -37,8 +37,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// What retention removes from a store with an archive, and what it never does. Segments say that
-/// revision r was received r seconds after noon; snapshots are all of the same revision.
+/// Tests retention in a store that has an archive. Revision r is timestamped r seconds after noon,
+/// and all snapshots have the same revision.
 class RetentionTest {
     @TempDir private Path root;
     private StoredCluster stored;
@@ -50,7 +50,7 @@ class RetentionTest {
     void store() throws Exception {
         stored = new StoredCluster(root);
         base = stored.snapshot(NOON.plusSeconds(1000));
-        // Five segments up to the snapshot's revision, and four behind it.
+        // Five segments up to the snapshot's revision, and four after it.
         before = stored.segments(stored.start(base.revision() - 50), 5);
         after = stored.segments(before.getLast().end(), 4);
     }
@@ -75,7 +75,7 @@ class RetentionTest {
     }
 
     @Test
-    void segmentsFromBeforeTheWindowGoAndTheirRevisionsHaveAName() throws Exception {
+    void deletesSegmentsBeforeWindowAndRecordsGap() throws Exception {
         var newest = stored.snapshot(NOON.plusSeconds(5000));
         var retention = retention(Duration.ofSeconds(1000), NOON.plusSeconds(6000));
         var window = stored.window();
@@ -96,7 +96,7 @@ class RetentionTest {
     }
 
     @Test
-    void theArchiveOfAClusterThatNobodyWritesToMayGoWhole() throws Exception {
+    void mayDeleteWholeArchiveOfIdleCluster() throws Exception {
         try (var idle = new StoredCluster(Files.createDirectory(root.resolve("idle")))) {
             var first = idle.snapshot(NOON.plusSeconds(1000));
             long last = idle.segments(idle.start(first.revision() - 50), 5).getLast().last();
@@ -111,7 +111,7 @@ class RetentionTest {
 
             assertThat(retention.carryOut(retention.plan(), () -> {}).segments()).isEqualTo(5);
 
-            // What this manager remembers of the archive is no sign that the store was set back.
+            // The local watermark must not make this look like a rolled-back store.
             var highest =
                     new HighWatermark(
                             Optional.empty(),
@@ -121,7 +121,7 @@ class RetentionTest {
     }
 
     @Test
-    void whatIsWithinTheWindowStays() throws Exception {
+    void keepsEverythingWithinWindow() throws Exception {
         stored.snapshot(NOON.plusSeconds(5000));
 
         var plan = retention(Duration.ofDays(1), NOON.plusSeconds(6000)).plan();
@@ -130,9 +130,9 @@ class RetentionTest {
         assertThat(plan.log().lineages().getFirst().kept()).isEqualTo(9);
     }
 
-    /// Whoever was asked may have answered the next morning.
+    /// The operator may confirm the plan hours later.
     @Test
-    void nothingGoesThatWasNotShown() throws Exception {
+    void deletesOnlyWhatPlanShowed() throws Exception {
         stored.snapshot(NOON.plusSeconds(5000));
         var shown = retention(Duration.ofDays(1), NOON.plusSeconds(6000)).plan();
         var later = retention(Duration.ofSeconds(1000), NOON.plusSeconds(6000));
@@ -145,9 +145,9 @@ class RetentionTest {
         assertThat(later.carryOutShown(later.plan(), () -> {}).segments()).isEqualTo(5);
     }
 
-    /// What was compacted between two snapshots is in the first one only.
+    /// Revisions compacted between two snapshots exist only in the first.
     @Test
-    void aShorterWindowTellsWhatTheLongerOneLoses() throws Exception {
+    void reportsRevisionsLostByShorteningWindow() throws Exception {
         try (var compacted = new StoredCluster(Files.createDirectory(root.resolve("compacted")))) {
             compacted.snapshot(NOON);
             GoldenBackup.publish(
@@ -178,7 +178,7 @@ class RetentionTest {
     }
 
     @Test
-    void aClockThatRunsAheadMakesNothingOld() throws Exception {
+    void clockThatRunsAheadExpiresNothing() throws Exception {
         stored.snapshot(NOON.plusSeconds(1100));
 
         var plan = retention(Duration.ofHours(1), NOON.plus(Duration.ofDays(400))).plan();
@@ -187,7 +187,7 @@ class RetentionTest {
     }
 
     @Test
-    void aRunThatEndedAnywhereIsFinishedByTheNext() throws Exception {
+    void nextRunCompletesInterruptedRun() throws Exception {
         stored.snapshot(NOON.plusSeconds(5000));
         var last = stored.window().ranges().getLast().last();
         var now = NOON.plusSeconds(6000);
@@ -212,7 +212,7 @@ class RetentionTest {
     }
 
     @Test
-    void nothingGoesWhenThatWhichShouldStayIsGone() throws Exception {
+    void deletesNothingWhenRetainedBackupIsMissing() throws Exception {
         var newest = stored.snapshot(NOON.plusSeconds(5000));
         var retention = retention(Duration.ofSeconds(1000), NOON.plusSeconds(6000));
         var plan = retention.plan();
@@ -225,11 +225,13 @@ class RetentionTest {
                                 assertThat(refused.code())
                                         .isEqualTo(ErrorCode.RETAINED_BACKUP_MISSING));
         assertThat(stored.log.catalogue().segments()).hasSize(9);
-        assertThat(stored.log.catalogue().gaps()).as("that nobody would miss").isEmpty();
+        assertThat(stored.log.catalogue().gaps())
+                .as("no gap is recorded for segments that still exist")
+                .isEmpty();
     }
 
     @Test
-    void whoIsOvertakenRemovesNoMoreOfWhatWasCutOff() throws Exception {
+    void stopsDeletingOrphansAfterLosingLock() throws Exception {
         for (int second = 1; second <= 2; second++) {
             var cutOff = stored.snapshot(NOON.plusSeconds(second));
             Files.delete(stored.file(cutOff, "manifest.json"));
@@ -251,10 +253,10 @@ class RetentionTest {
         assertThat(stored.catalogue().orphans()).hasSize(1);
     }
 
-    /// Its manifest alone brings nothing back, nor does it say up to when the cluster was backed
-    /// up.
+    /// A manifest without data restores nothing, and does not show how recently the cluster was
+    /// backed up.
     @Test
-    void aBackupWhoseDataIsGoneMakesNothingUnnecessary() throws Exception {
+    void backupWithMissingDataSupersedesNothing() throws Exception {
         var newest = stored.snapshot(NOON.plusSeconds(5000));
         var retention = retention(Duration.ofSeconds(1000), NOON.plusSeconds(6000));
         assertThat(retention.plan().nothingToDo()).isFalse();
@@ -267,9 +269,9 @@ class RetentionTest {
                 .contains(base);
     }
 
-    /// Its bytes were moved to where they are not read at once, or a part of the store was away.
+    /// For example, the object was moved to cold storage or part of the store was unavailable.
     @Test
-    void aBackupThatCannotBeReadForAWhileOutlastsIt() throws Exception {
+    void keepsTemporarilyUnreadableBackup() throws Exception {
         stored.snapshot(NOON.plusSeconds(5000));
         var away = OneObjectOtherwise.lost(stored.store, base.id().folder() + "/data.zst", 0);
         stored.verify(away, HighWatermark.NONE, Optional.empty(), 100);
@@ -283,13 +285,13 @@ class RetentionTest {
     }
 
     @Test
-    void aListingThatIsLateRemovesNoMoreThanItKnows() throws Exception {
+    void staleListingDeletesNothingExtra() throws Exception {
         stored.snapshot(NOON.plusSeconds(5000));
         var retention = retention(Duration.ofSeconds(1000), NOON.plusSeconds(6000));
         var late = retention.plan();
         retention.carryOut(late, () -> {});
 
-        // Listed still, and gone already.
+        // The plan still lists objects that are already deleted.
         var again = retention.carryOut(late, () -> {});
 
         assertThat(again.segments()).isZero();
@@ -298,7 +300,7 @@ class RetentionTest {
     }
 
     @Test
-    void aHeldBackupStaysEvenIfItWasHeldAfterThePlan() throws Exception {
+    void keepsBackupThatWasHeldAfterPlanning() throws Exception {
         for (int hour = 1; hour <= 4; hour++) {
             stored.snapshot(NOON.plus(Duration.ofHours(hour)));
         }
@@ -316,9 +318,9 @@ class RetentionTest {
         assertThat(stored.backups.release(unlucky)).isFalse();
     }
 
-    /// A rule may be mistyped, and nobody is asked.
+    /// The policy may contain a typo, and a scheduled run has no confirmation.
     @Test
-    void byTheClockMoreThanHalfGoesLittleByLittleWithTheChangesBehindIt() throws Exception {
+    void scheduledRunDeletesLargeShareGradually() throws Exception {
         for (int day = 1; day <= 9; day++) {
             stored.snapshot(NOON.minus(Duration.ofDays(day)));
         }
@@ -353,12 +355,12 @@ class RetentionTest {
     }
 
     @Test
-    void namesOfWhatWasRemovedDoNotPileUp() throws Exception {
+    void mergesRetentionGapRecords() throws Exception {
         for (int time = 0; time < 5; time++) {
             stored.log.recordRemoved(
                     new Gap(StoredCluster.LINEAGE, 1, 10 + time, Gap.RETENTION, NOON), stored.key);
         }
-        var other = new Gap(StoredCluster.LINEAGE, 3, 5, "the store was away", NOON);
+        var other = new Gap(StoredCluster.LINEAGE, 3, 5, "the store was unreachable", NOON);
         stored.log.record(other, stored.key);
         stored.log.recordRemoved(
                 new Gap(StoredCluster.LINEAGE, 1, 20, Gap.RETENTION, NOON), stored.key);
@@ -367,8 +369,8 @@ class RetentionTest {
     }
 
     @Test
-    void whatWentWrongLongAgoIsNoAlarmForEver() throws Exception {
-        var away = new Gap(StoredCluster.LINEAGE, 85, 89, "the store was away", NOON);
+    void stopsReportingProblemsThatRetentionHasPassed() throws Exception {
+        var away = new Gap(StoredCluster.LINEAGE, 85, 89, "the store was unreachable", NOON);
         stored.log.record(away, stored.key);
         var truncated = stored.file(before.get(2));
         var bytes = Files.readAllBytes(truncated);

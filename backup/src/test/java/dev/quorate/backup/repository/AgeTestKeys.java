@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Keys of age for tests.
+/// Provides age keys for tests.
 public final class AgeTestKeys {
     public static final String RECIPIENT =
             "age1zvkyg2lqzraa2lnjvqej32nkuu0ues2s82hzrye869xeexvn73equnujwj";

@@ -83,7 +83,7 @@ class BackupRepositoryTest {
     }
 
     @Test
-    void whatWasPublishedIsListedAsItWasPublished() throws Exception {
+    void listsPublishedBackup() throws Exception {
         var manifest = publish(NOON);
 
         var listed = backups.catalogue().backups();
@@ -95,18 +95,18 @@ class BackupRepositoryTest {
     }
 
     @Test
-    void aDiskThatGivesBackOtherBytesThanItTookMakesNoBackup() throws Exception {
+    void failsWhenSnapshotFileChangesOnDisk() throws Exception {
         var file = GoldenBackup.unpack("3.6.16-history", directory);
         var draft = GoldenBackup.draft(file, NOON);
         flipBit(file, 5000);
 
         assertThatThrownBy(() -> backups.publish(file, draft, key, GoldenBackup.around()))
-                .hasMessageContaining("does not give back");
+                .hasMessageContaining("changed on the local disk");
         assertThat(backups.catalogue().backups()).isEmpty();
     }
 
     @Test
-    void whatTurnsOutUnsoundWhileItIsPackedIsNowhereInTheStore() throws Exception {
+    void storesNothingWhenCheckFailsDuringUpload() throws Exception {
         var file = GoldenBackup.unpack("3.6.16-history", directory);
         var sound = GoldenBackup.draft(file, NOON);
         var unsound =
@@ -139,7 +139,7 @@ class BackupRepositoryTest {
     }
 
     @Test
-    void whatIsFetchedIsWhatWasStored() throws Exception {
+    void fetchReturnsStoredSnapshot() throws Exception {
         var manifest = publish(NOON);
         var target = directory.resolve("out.db");
 
@@ -150,7 +150,7 @@ class BackupRepositoryTest {
     }
 
     @Test
-    void whatIsFetchedReplacesNothingThatAppearedMeanwhile() throws Exception {
+    void fetchDoesNotOverwriteFileCreatedConcurrently() throws Exception {
         var manifest = publish(NOON);
         var target = directory.resolve("out.db");
         var other = Files.writeString(directory.resolve("out.db.partial"), "not ours");
@@ -159,7 +159,7 @@ class BackupRepositoryTest {
                     @Override
                     public void begun(String what, long bytes) {
                         if (bytes == 0) {
-                            write(target, "a person's");
+                            write(target, "user data");
                         }
                     }
 
@@ -170,7 +170,7 @@ class BackupRepositoryTest {
         assertThatThrownBy(() -> backups.fetch(manifest, target, meanwhile))
                 .isInstanceOf(FileAlreadyExistsException.class);
 
-        assertThat(target).hasContent("a person's");
+        assertThat(target).hasContent("user data");
         assertThat(other).hasContent("not ours");
     }
 
@@ -183,7 +183,7 @@ class BackupRepositoryTest {
     }
 
     @Test
-    void anyFlippedBitOfTheDataIsNamedAndNothingIsHandedOut() throws Exception {
+    void fetchDetectsAnyFlippedBitAndWritesNoFile() throws Exception {
         var manifest = publish(NOON);
         var data = objectFile(manifest, "data.zst");
         var target = directory.resolve("out.db");
@@ -208,7 +208,7 @@ class BackupRepositoryTest {
     }
 
     @Test
-    void dataThatIsGoneOrCutIsDamage() throws Exception {
+    void reportsMissingOrTruncatedData() throws Exception {
         var manifest = publish(NOON);
         var data = objectFile(manifest, "data.zst");
         var bytes = Files.readAllBytes(data);
@@ -218,15 +218,15 @@ class BackupRepositoryTest {
                 .get()
                 .extracting(Damage::problem)
                 .asString()
-                .isEqualTo("the object is gone");
+                .isEqualTo("object not found");
 
         Files.write(data, Arrays.copyOf(bytes, bytes.length - 1));
         assertThat(inspect(manifest, VerificationLevel.CHECKSUM))
                 .get()
                 .extracting(Damage::problem)
                 .asString()
-                .startsWith("it is truncated: ")
-                .contains("of the %d bytes".formatted(bytes.length));
+                .startsWith("data is truncated: ")
+                .contains("of %d bytes".formatted(bytes.length));
     }
 
     private Optional<Damage> inspect(Manifest manifest, VerificationLevel level) throws Exception {
@@ -238,7 +238,7 @@ class BackupRepositoryTest {
     }
 
     @Test
-    void anotherSnapshotUnderAManifestIsFoundEvenWhenItIsSound() throws Exception {
+    void detectsIntactSnapshotOfAnotherBackup() throws Exception {
         var manifest = publish(NOON);
         var other =
                 GoldenBackup.publish(
@@ -255,7 +255,7 @@ class BackupRepositoryTest {
     }
 
     @Test
-    void aCrashAtAnyCallLeavesNoBackupOrAWholeOne() throws Exception {
+    void crashAtAnyCallLeavesCompleteBackupOrNone() throws Exception {
         var file = GoldenBackup.unpack("3.6.16-compacted", directory);
         int completed = 0;
         for (int calls = 0; completed == 0; calls++) {
@@ -279,7 +279,7 @@ class BackupRepositoryTest {
     }
 
     @Test
-    void orphansGoOnlyWhenTheyAreOldAndStillHaveNoManifest() throws Exception {
+    void deletesOnlyOldOrphansThatStillHaveNoManifest() throws Exception {
         var kept = publish(NOON);
         var orphaned = publish(NOON.plusSeconds(1));
         Files.delete(objectFile(orphaned, "manifest.json"));
@@ -301,7 +301,7 @@ class BackupRepositoryTest {
     }
 
     @Test
-    void aFolderOfAnotherClusterIsRefused() throws Exception {
+    void refusesRepositoryOfAnotherCluster() throws Exception {
         backups.claim(GoldenBackup.card("uid-1"), key);
 
         assertThatThrownBy(() -> backups.claim(GoldenBackup.card("uid-2"), SigningKey.create()))
@@ -313,7 +313,7 @@ class BackupRepositoryTest {
     }
 
     @Test
-    void aLineageKeepsTheParentThatItWasOpenedWith() throws Exception {
+    void lineageKeepsItsOriginalParent() throws Exception {
         var origin = new LineageOrigin("old", new LineageId("00000000000000aa-ff"), 4711);
         var card =
                 new LineageManifest(
@@ -331,7 +331,7 @@ class BackupRepositoryTest {
     }
 
     @Test
-    void aLaterLookThatFoundDamageCountsWhenItsSignerIsTheBackups() throws Exception {
+    void acceptsCorruptionRecordOnlyFromBackupSigner() throws Exception {
         var manifest = publish(NOON);
         var proof =
                 new VerificationRecord(
@@ -363,7 +363,7 @@ class BackupRepositoryTest {
     }
 
     @Test
-    void aLookAtTheBytesAloneHidesNoneThatProvedMore() throws Exception {
+    void checksumVerificationDoesNotLowerLevel() throws Exception {
         var manifest = publish(NOON);
         for (var level : List.of(VerificationLevel.STRUCTURE, VerificationLevel.CHECKSUM)) {
             backups.record(
@@ -385,7 +385,7 @@ class BackupRepositoryTest {
     }
 
     @Test
-    void aRemovalKeepsWhatStaysAndTakesManifestDataAndProofs() throws Exception {
+    void deletionRemovesManifestDataAndRecordsButKeepsRetainedBackup() throws Exception {
         var old = publish(NOON);
         var newest = publish(NOON.plusSeconds(1));
 
@@ -409,7 +409,7 @@ class BackupRepositoryTest {
     }
 
     @Test
-    void aRemovalStopsWhenWhatShouldStayIsNotThere() throws Exception {
+    void deletionStopsWhenRetainedBackupIsMissing() throws Exception {
         var old = publish(NOON);
         var newest = publish(NOON.plusSeconds(1));
         Files.delete(objectFile(newest, "data.zst"));
@@ -432,7 +432,7 @@ class BackupRepositoryTest {
     }
 
     @Test
-    void nothingIsOverwritten() throws Exception {
+    void neverOverwritesExistingObject() throws Exception {
         var manifest = publish(NOON);
         store.put(
                 new ObjectKey(CLUSTER + "/snapshots/strange.txt"),

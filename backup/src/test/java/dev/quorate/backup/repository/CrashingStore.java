@@ -14,12 +14,12 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
-/// A store whose user dies at one of its calls.
+/// A store that simulates a crash of its caller after a number of calls.
 public final class CrashingStore extends StoreAround {
     private final AtomicInteger callsLeft;
     private final Runnable death;
 
-    /// That call and all later ones throw.
+    /// Throws on every call after the first `callsBefore`.
     public CrashingStore(BackupStore store, int callsBefore) {
         this(
                 store,
@@ -29,7 +29,7 @@ public final class CrashingStore extends StoreAround {
                 });
     }
 
-    /// @param death what happens instead of that call
+    /// @param death runs instead of the call that crashes
     public CrashingStore(BackupStore store, int callsBefore, Runnable death) {
         super(store);
         this.callsLeft = new AtomicInteger(callsBefore);

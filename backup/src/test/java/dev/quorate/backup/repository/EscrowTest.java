@@ -22,7 +22,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// What a manager is made of, kept for those who are to bring it back.
+/// Tests the escrow from which a lost state directory is recovered.
 class EscrowTest {
     private static final int TAR_DEADLINE_SECONDS = 30;
 
@@ -47,7 +47,7 @@ class EscrowTest {
     }
 
     @Test
-    void theRecoveryRecipientsUnpackItWithTar() throws Exception {
+    void recoveryRecipientsCanUnpackEscrowWithTar() throws Exception {
         var home = home();
         try (var store =
                 Stores.openOrCreate(
@@ -75,16 +75,16 @@ class EscrowTest {
             Files.writeString(home.directory().resolve("pki/signer/key.pem"), "another\n");
             assertThat(replaces(backups, home, object)).isTrue();
             Files.delete(object);
-            Files.writeString(object, "what somebody else has sealed");
+            Files.writeString(object, "replaced outside Quorate");
             assertThat(replaces(backups, home, object)).isTrue();
             Files.delete(object);
             assertThat(replaces(backups, home, object)).isTrue();
         }
     }
 
-    /// To the members, a home that was made anew would be that of a stranger.
+    /// Members would treat a new state directory as a foreign manager.
     @Test
-    void whoeverUnpacksItIsTheManagerThatTheMembersKnow() throws Exception {
+    void unpackedEscrowRestoresManagerIdentity() throws Exception {
         var lost = home();
         Files.writeString(lost.directory().resolve("record.json"), "{}");
         var known = StateDirectory.open(root.resolve("home")).managerUid();
@@ -114,7 +114,7 @@ class EscrowTest {
     }
 
     @Test
-    void recordsThatComeAndGoMeanwhileKeepNothingFromBeingStored() throws Exception {
+    void toleratesRecordsThatChangeConcurrently() throws Exception {
         var home = home();
         var records = home.directory().resolve("records");
         Files.writeString(records.resolve(".reconcile-status.json.1.partial"), "half of it");
@@ -149,7 +149,7 @@ class EscrowTest {
                 .isDirectoryNotContaining("glob:**.partial");
     }
 
-    /// What is sealed twice is not the same twice.
+    /// Detects an upload by comparing bytes, because encryption is randomized.
     private static boolean replaces(BackupRepository backups, FileClusterState home, Path object)
             throws Exception {
         var before = Files.exists(object) ? Files.readAllBytes(object) : new byte[0];
@@ -158,7 +158,7 @@ class EscrowTest {
     }
 
     @Test
-    void theLastCopyOfAnAuthorityIsNotReplaced() throws Exception {
+    void doesNotOverwriteLastCopyOfCaKey() throws Exception {
         var home = home();
         try (var store =
                 Stores.openOrCreate(
@@ -173,7 +173,7 @@ class EscrowTest {
 
             assertThat(warning).hasValueSatisfying(lost -> assertThat(lost).contains("key.pem"));
             assertThat(object).hasBinaryContent(whole);
-            // What is left is better than nothing.
+            // An incomplete escrow is better than none.
             Files.delete(object);
             assertThat(backups.keepEscrow(home, AgeTestKeys.RECIPIENTS)).isEmpty();
             assertThat(object).exists();

@@ -26,7 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.zip.GZIPInputStream;
 
-/// Snapshots of real members, brought into a store as a capture does it.
+/// Publishes snapshots from real etcd members the same way that a backup does.
 public final class GoldenBackup {
     public static final String CLUSTER = "prod";
     public static final LineageId LINEAGE = new LineageId("cdf818194e3a8c32-0011223344556677");

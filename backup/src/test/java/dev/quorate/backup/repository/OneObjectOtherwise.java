@@ -7,14 +7,14 @@ import dev.quorate.backup.store.StoreAround;
 import java.io.IOException;
 import java.io.InputStream;
 
-/// A store that gives one object otherwise than it has it, from one byte on.
+/// A store that misbehaves when one object is read past a given offset.
 public final class OneObjectOtherwise extends StoreAround {
     private final String object;
     private final long atByte;
     private final Rest rest;
 
-    /// @param object the end of its key
-    /// @param rest what is given instead of the bytes from there on
+    /// @param object the suffix of the object key
+    /// @param rest replaces the content from that offset
     private OneObjectOtherwise(BackupStore store, String object, long atByte, Rest rest) {
         super(store);
         this.object = object;
@@ -23,11 +23,11 @@ public final class OneObjectOtherwise extends StoreAround {
     }
 
     interface Rest {
-        /// @return how many bytes were read
+        /// @return the number of bytes read
         int read(byte[] buffer, int offset, int length) throws IOException;
     }
 
-    /// As a kernel answers when a disk has lost a place.
+    /// Fails with an I/O error, like a disk with a bad block.
     public static OneObjectOtherwise lost(BackupStore store, String object, long atByte) {
         return new OneObjectOtherwise(
                 store,
@@ -38,7 +38,7 @@ public final class OneObjectOtherwise extends StoreAround {
                 });
     }
 
-    /// Zeros without end.
+    /// Returns an endless stream of zeros.
     public static OneObjectOtherwise endless(BackupStore store, String object, long atByte) {
         return new OneObjectOtherwise(store, object, atByte, (_, _, length) -> length);
     }
@@ -51,7 +51,7 @@ public final class OneObjectOtherwise extends StoreAround {
 
     @Override
     public String toString() {
-        return "%s from byte %d on".formatted(object, atByte);
+        return "%s from byte %d".formatted(object, atByte);
     }
 
     private static final class Given extends InputStream {
@@ -67,7 +67,7 @@ public final class OneObjectOtherwise extends StoreAround {
 
         @Override
         public int read() {
-            throw new UnsupportedOperationException("nobody reads byte by byte");
+            throw new UnsupportedOperationException("single-byte reads are not expected");
         }
 
         @Override

@@ -107,7 +107,7 @@ record KnownCluster(FileClusterState home, ClusterSpec spec) {
                             "gaps": [{"firstRevision": 5, "lastRevision": 9,
                                       "reasons": ["compacted"]},
                                      {"firstRevision": 11, "lastRevision": 12,
-                                      "reasons": ["removed by the rules of retention"]}]},
+                                      "reasons": ["removed by the retention policy"]}]},
                  "proven": [{"level": "true", "takenAt": "2026-03-01T11:00:00Z",
                              "verifiedAt": "2026-03-01T11:30:00Z"}],
                  "storedBytes": 65536, "restoreMillis": 4200}

@@ -42,7 +42,7 @@ final class Ledger {
         }
         try {
             switch (parts[1]) {
-                case "snapshots", "proofs" -> readBackup(parts[2] + "/" + parts[3] + "/");
+                case "snapshots", "verifications" -> readBackup(parts[2] + "/" + parts[3] + "/");
                 case "log" -> readSegment(object.text());
                 case "gaps" -> readGap(object.text());
                 default -> {}
@@ -59,7 +59,7 @@ final class Ledger {
                         bucket,
                         text ->
                                 text.startsWith(cluster + "/snapshots/" + folder)
-                                        || text.startsWith(cluster + "/proofs/" + folder));
+                                        || text.startsWith(cluster + "/verifications/" + folder));
         var found = BackupRepository.open(shown, cluster).catalogue().backups();
         backups.remove(folder);
         if (!found.isEmpty()) {

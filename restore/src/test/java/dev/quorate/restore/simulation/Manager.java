@@ -188,7 +188,7 @@ final class Manager {
         findings.problems().forEach(problem -> world.tell("found: %s", problem));
         // No store of this world loses a snapshot that was in it.
         findings.problems().stream()
-                .filter(problem -> problem.problem().contains("the snapshots before"))
+                .filter(problem -> problem.problem().contains("snapshots before"))
                 .findFirst()
                 .ifPresent(alarm -> {
                     throw new Violation("false alarm", alarm.toString());

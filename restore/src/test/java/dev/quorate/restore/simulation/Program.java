@@ -117,7 +117,7 @@ final class Program implements HeldLock {
     /// How old the listing of a folder is that it is shown. What looks at backups have found is
     /// never late, nor is which lineage follows which: nobody could tell.
     Duration lateness(String folder) {
-        if (folder.endsWith("/proofs/") || folder.endsWith("/lineages/")) {
+        if (folder.endsWith("/verifications/") || folder.endsWith("/lineages/")) {
             return Duration.ZERO;
         }
         return mishap.filter(

@@ -22,10 +22,12 @@ import java.util.Set;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
-/// The segment that is being written: changes go to a file, so that a revision of any size needs no
-/// memory, and one that was cut off half-way is taken back. The file is of no use to anybody else
-/// and needs not to survive: what is not sealed is asked of etcd again. What was sealed stays in it
-/// until it is merged, since segments that are encrypted cannot be read here.
+/// Buffers the changes of the next segment in a local file, so that a revision of any size needs no
+/// memory and a partial revision can be discarded.
+///
+/// The file need not survive a crash: changes that are not in a finalized segment are fetched from
+/// etcd again. Finalized changes stay in the file until they are merged, because the archiver
+/// cannot read encrypted segments.
 public final class ActiveSegment implements AutoCloseable {
     private static final int BUFFER_BYTES = 256 << 10;
 
@@ -35,7 +37,7 @@ public final class ActiveSegment implements AutoCloseable {
     private final LogPosition.Tracker chain;
     private final List<LeaseGrant> leases = new ArrayList<>();
 
-    /// Of what was sealed: hours may pass before it is read again.
+    /// Detects corruption of the finalized changes, which may wait hours until they are merged.
     private final CRC32C sealedSum = new CRC32C();
 
     private LogPosition start;
@@ -56,37 +58,37 @@ public final class ActiveSegment implements AutoCloseable {
         this.chain = new LogPosition.Tracker(start, sealing.key());
     }
 
-    /// One whose segments are not encrypted.
+    /// Opens a buffer for unencrypted segments.
     public static ActiveSegment open(Path path, LogPosition start) throws IOException {
         return open(path, start, SegmentEncryption.NONE);
     }
 
-    /// @param path of a file of this manager's own, which is replaced; mode 0600
-    /// @param start the position after which the first revision comes
-    /// @param sealing of the segments that are made of it; the key is that of the position's chain
+    /// @param path the buffer file, which is replaced and gets mode 0600
+    /// @param start the position before the first revision
+    /// @param sealing the encryption settings, with the chain key of `start`
     public static ActiveSegment open(Path path, LogPosition start, SegmentEncryption sealing)
             throws IOException {
         var ownerOnly =
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
-        // Another file, not the same one emptied: a process that was stopped and overtaken may
-        // still
-        // have the old one open, and go on writing to it.
+        // Create a new file instead of truncating: a suspended process that lost its lock may still
+        // have the old file open and resume writing.
         Files.deleteIfExists(path);
         return new ActiveSegment(
                 FileChannel.open(path, Set.of(CREATE_NEW, READ, WRITE), ownerOnly), start, sealing);
     }
 
-    /// A revision begins. It must be the successor of the last.
+    /// Starts a revision, which must directly follow the previous one.
     public void begin(long revision) {
         if (open || revision != chain.revision() + 1) {
-            throw new IllegalStateException("revision %d after %s".formatted(revision, position()));
+            throw new IllegalStateException(
+                    "revision %d cannot follow %s".formatted(revision, position()));
         }
         open = true;
         openEvents = 0;
         chain.begin(revision);
     }
 
-    /// One change of the open revision.
+    /// Appends an event to the open revision.
     public void event(boolean deletion, byte[] keyValue) throws IOException {
         if (openEvents == 0) {
             room(1 + Long.BYTES).put(SegmentFormat.REVISION).putLong(chain.revision() + 1);
@@ -99,13 +101,13 @@ public final class ActiveSegment implements AutoCloseable {
         openEvents++;
     }
 
-    /// The open revision is whole.
+    /// Completes the open revision.
     ///
-    /// @param earliest when it was made, at the earliest
-    /// @param latest when it had been received
+    /// @param earliest the earliest possible commit time
+    /// @param latest when the revision was received
     public void end(Instant earliest, Instant latest) throws IOException {
         if (!open || openEvents == 0) {
-            throw new IllegalStateException("a revision without a change");
+            throw new IllegalStateException("no open revision with events");
         }
         room(1 + Integer.BYTES + 2 * Long.BYTES)
                 .put(SegmentFormat.REVISION_END)
@@ -150,7 +152,7 @@ public final class ActiveSegment implements AutoCloseable {
         }
     }
 
-    /// Takes back what there is of a revision that was cut off; nothing when none is open.
+    /// Discards the open revision, if any.
     public void abandon() throws IOException {
         if (open) {
             flush();
@@ -160,38 +162,37 @@ public final class ActiveSegment implements AutoCloseable {
         }
     }
 
-    /// What is known of a lease goes into the segment that is sealed next.
+    /// Adds a lease record to the next finalized segment.
     public void lease(LeaseGrant grant) {
         leases.add(grant);
     }
 
-    /// The last whole revision.
+    /// Returns the position of the last complete revision.
     public LogPosition position() {
         return chain.position();
     }
 
-    /// The number of the last whole revision.
+    /// Returns the last complete revision.
     public long revision() {
         return chain.revision();
     }
 
-    /// The number of the revision that is open, 0 when none is.
+    /// Returns the open revision, or 0 if there is none.
     public long openRevision() {
         return open ? chain.revision() + 1 : 0;
     }
 
-    /// H of the revision before the last; empty where nothing was added yet.
+    /// Returns the chain hash H(last - 1), or empty if no revision was added.
     public Optional<ChainHash> beforeLast() {
         return chain.beforeLast();
     }
 
-    /// Whether there is no whole revision in it.
+    /// Returns whether no complete revision is waiting to be finalized.
     public boolean empty() {
         return wholeEvents == 0;
     }
 
-    /// When the first of its revisions was made, at the earliest; says something when it is not
-    /// empty.
+    /// Returns the earliest possible commit time of the first revision. Valid only if not empty.
     public Instant notBefore() {
         return notBefore;
     }
@@ -200,35 +201,35 @@ public final class ActiveSegment implements AutoCloseable {
         return notAfter;
     }
 
-    /// What it holds that is not sealed.
+    /// Returns the size of the changes that are not finalized.
     public long bytes() {
         return writtenBytes - sealedBytes;
     }
 
-    /// What it holds of segments that are not merged.
+    /// Returns the size of the finalized changes that are not merged.
     public long sealedBytes() {
         return sealedBytes;
     }
 
-    /// What is known at the moment of sealing, beside the changes.
+    /// The auth state and HashKV samples to store in a segment's footer.
     public record Surroundings(AuthState auth, List<HashKvSample> marks) {
         public Surroundings {
             marks = List.copyOf(marks);
         }
 
-        /// The users as they were seen last, and as many marks as a segment can have.
+        /// Combines the newer auth state with as many samples as a segment can hold.
         Surroundings and(Surroundings next) {
             var all = Stream.concat(next.marks.stream(), marks.stream());
             return new Surroundings(next.auth, all.limit(SegmentFormat.SAMPLES_MAX).toList());
         }
     }
 
-    /// Makes a segment of all whole revisions, durable in the directory, and goes on with an empty
-    /// one. Not while a revision is open.
+    /// Writes all complete revisions to a durable segment file in the directory and starts a new
+    /// segment. No revision may be open.
     public LocalSegment seal(Path directory, Surroundings around, SigningKey key)
             throws IOException {
         if (open || empty()) {
-            throw new IllegalStateException("there is no whole revision, or half of one");
+            throw new IllegalStateException("the segment is empty or a revision is open");
         }
         flush();
         var draft =
@@ -258,11 +259,12 @@ public final class ActiveSegment implements AutoCloseable {
         return sealed;
     }
 
-    /// Makes one segment of all that were sealed since the last time, beside them. Only right after
-    /// one was sealed.
+    /// Writes one additional segment that combines all segments finalized since the last merge.
+    /// Call it only directly after finalizing a segment.
     public LocalSegment merge(Path directory, SigningKey key) throws IOException {
         if (open || !empty() || unmerged.isEmpty()) {
-            throw new IllegalStateException("nothing was sealed, or something came after it");
+            throw new IllegalStateException(
+                    "no finalized segments, or changes were added after the last one");
         }
         var merged =
                 new SegmentWriter(directory, key, sealing)
@@ -277,10 +279,11 @@ public final class ActiveSegment implements AutoCloseable {
         return merged;
     }
 
-    /// What was sealed is not merged. Only right after one was sealed.
+    /// Discards the finalized changes without merging them. Call it only directly after finalizing
+    /// a segment.
     public void forgetSealed() throws IOException {
         if (open || !empty()) {
-            throw new IllegalStateException("something came after what was sealed");
+            throw new IllegalStateException("changes were added after the last finalized segment");
         }
         file.truncate(0).position(0);
         unmerged = Optional.empty();
@@ -292,7 +295,7 @@ public final class ActiveSegment implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        // What is encrypted elsewhere is not left lying about here.
+        // Do not leave plaintext on disk.
         file.truncate(0);
         file.close();
     }

@@ -6,11 +6,11 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
-/// H(r): what stands for all changes of a chain up to revision r, without the times at which they
-/// were received. H(r) = SHA-256(H(r - 1), r, events of r), and in an encrypted log HMAC-SHA-256 of
-/// the same with the key of the chain.
+/// The chain hash H(r), which covers all changes of a chain up to revision r but not their
+/// timestamps. H(r) = SHA-256(H(r - 1), r, events of r). An encrypted archive uses HMAC-SHA-256
+/// with the chain key instead.
 ///
-/// @param hex 64 lower-case hexadecimal digits
+/// @param hex 64 lowercase hexadecimal digits
 public record ChainHash(String hex) {
     static final int BYTES = 32;
 
@@ -18,12 +18,12 @@ public record ChainHash(String hex) {
 
     static ChainHash of(byte[] digest) {
         if (digest.length != BYTES) {
-            throw new IllegalArgumentException("not 32 bytes: " + digest.length);
+            throw new IllegalArgumentException("expected 32 bytes, got " + digest.length);
         }
         return new ChainHash(HexFormat.of().formatHex(digest));
     }
 
-    /// Where a chain starts, there is nothing before it: its first H says only where that is.
+    /// Returns the initial hash of a chain, which is derived from the lineage and start revision.
     public static ChainHash start(LineageId lineage, long revision, ChainKey key) {
         var sum = key.sum();
         sum.update(START);

@@ -12,14 +12,14 @@ import java.util.Arrays;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/// What the chain of an encrypted log is computed with. H(r) lies in the clear, so that a log can
-/// be put together without an identity; computed without a key, it would tell anybody who reads the
-/// store whether a guess of what was written is right.
+/// The HMAC key for the chain hashes of an encrypted archive. Hashes are stored unencrypted so that
+/// segments can be linked without an identity. Unkeyed hashes would let anyone who reads the store
+/// confirm a guess of the written data.
 ///
-/// The key is random, one for a chain. It lies in the sealed part of every segment, for those who
-/// read the log, and at the manager who writes it, who needs no identity then.
+/// Each chain has one random key. It is stored in the encrypted body of every segment for readers,
+/// and in the state directory for the archiver, which therefore needs no identity.
 public final class ChainKey {
-    /// That of a log which is not encrypted.
+    /// The placeholder for an unencrypted archive.
     public static final ChainKey NONE = new ChainKey(new byte[0]);
 
     static final int BYTES = 32;
@@ -40,26 +40,27 @@ public final class ChainKey {
         return new ChainKey(bytes);
     }
 
-    /// @param bytes as [#bytes] gave them
-    /// @throws IllegalArgumentException when they are no key
+    /// @param bytes the result of [#bytes]
+    /// @throws IllegalArgumentException if the length is wrong
     public static ChainKey of(byte[] bytes) {
         if (bytes.length != BYTES) {
-            throw new IllegalArgumentException("a key has 32 bytes, not " + bytes.length);
+            throw new IllegalArgumentException(
+                    "a chain key must have 32 bytes, got " + bytes.length);
         }
         return new ChainKey(bytes.clone());
     }
 
-    /// Whether there is one.
+    /// Returns false for [#NONE].
     public boolean keyed() {
         return bytes.length > 0;
     }
 
-    /// The secret itself.
+    /// Returns the secret key material.
     public byte[] bytes() {
         return bytes.clone();
     }
 
-    /// What tells keys from one another and nothing of them; 0 where there is none.
+    /// Returns an ID that distinguishes keys without revealing them, or 0 for [#NONE].
     public long id() {
         if (!keyed()) {
             return 0;
@@ -70,9 +71,8 @@ public final class ChainKey {
         return ByteBuffer.wrap(digest.digest()).getLong() | 1;
     }
 
-    /// What the hash of a sample is combined with by exclusive or, where it lies in the clear.
-    /// HashKV is a checksum of all values: two samples would tell whether a guess of what was
-    /// written between them is right.
+    /// Returns the XOR mask for a sample's hash in the unencrypted footer. HashKV is a checksum of
+    /// all values, so two unmasked samples would confirm a guess of the writes between them.
     int mask(HashKvSample mark) {
         var sum = sum();
         sum.update(SAMPLE);
@@ -85,16 +85,16 @@ public final class ChainKey {
         return ByteBuffer.wrap(sum.finish()).getInt();
     }
 
-    /// A computation of 32 bytes, again and again.
+    /// A reusable 32-byte hash function.
     interface Sum {
-        /// Forgets what was added of a result that nobody wants.
+        /// Discards the input added so far.
         void reset();
 
         void update(byte[] part);
 
         void update(ByteBuffer part);
 
-        /// The result; the next one begins.
+        /// Returns the hash and resets the function.
         byte[] finish();
     }
 
@@ -108,7 +108,7 @@ public final class ChainKey {
             mac.init(new SecretKeySpec(bytes, MAC));
             return mac;
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every JDK has " + MAC, e);
+            throw new IllegalStateException("the JDK does not provide " + MAC, e);
         }
     }
 
@@ -166,7 +166,7 @@ public final class ChainKey {
         return Arrays.hashCode(bytes);
     }
 
-    /// Never the secret.
+    /// Does not reveal the key.
     @Override
     public String toString() {
         return keyed() ? "chain key %016x".formatted(id()) : "no chain key";

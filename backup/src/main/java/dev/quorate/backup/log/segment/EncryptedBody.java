@@ -14,50 +14,52 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 
-/// The encrypted part of a segment.
+/// Decrypts the body of a segment.
 public final class EncryptedBody {
     private EncryptedBody() {}
 
-    /// Opens it, which needs no more than its beginning: whoever has the wrong identity learns it
-    /// at once.
+    /// Starts decryption. This reads only the age header, so a wrong identity fails immediately.
     ///
-    /// @throws OperatorException [Failure#WRONG_KEY] when no identity opens it
+    /// @throws OperatorException [Failure#WRONG_KEY] if no identity can decrypt the body
     public static InputStream open(InputStream sealed, Segment segment, AgeIdentities identities)
             throws IOException {
         if (!identities.any()) {
             throw new OperatorException(
                     Failure.WRONG_KEY,
                     ErrorCode.IDENTITY_NEEDED,
-                    "%s is encrypted for %s".formatted(what(segment), recipients(segment)),
+                    "cannot decrypt %s without an identity: it is encrypted for %s"
+                            .formatted(what(segment), recipients(segment)),
                     "Nothing was read or written.",
-                    "give the file with the secret key of one of them: --identity FILE");
+                    "repeat the command with --identity FILE  # the private key of one of these"
+                            + " recipients");
         }
         try {
             return identities.open(sealed);
         } catch (DecryptionException closed) {
             if (closed.reason() == DecryptionException.Reason.DAMAGED) {
                 throw new SegmentException(
-                        Kind.CHAIN_BROKEN, "it cannot be opened: " + closed.getMessage(), closed);
+                        Kind.CHAIN_BROKEN, "decryption failed: " + closed.getMessage(), closed);
             }
             throw new OperatorException(
                     Failure.WRONG_KEY,
                     ErrorCode.WRONG_IDENTITY,
-                    "no given identity opens %s, which is encrypted for %s"
+                    "cannot decrypt %s with the given identities: it is encrypted for %s"
                             .formatted(what(segment), recipients(segment)),
                     "Nothing was read or written.",
-                    "give the secret key of one of them: --identity FILE",
+                    "repeat the command with --identity FILE  # the private key of one of these"
+                            + " recipients",
                     closed);
         }
     }
 
-    /// Reads what an unpacked body begins with.
+    /// Reads the chain key from the start of a decompressed body.
     static ChainKey key(DataInputStream body, Segment segment) throws IOException {
         try {
             int tag = body.readByte();
             var key = ChainKey.of(body.readNBytes(ChainKey.BYTES));
             if (tag != SegmentFormat.CHAIN_KEY || key.id() != segment.chain()) {
                 throw new SegmentException(
-                        Kind.CHAIN_BROKEN, "it does not hold the key of the chain that it states");
+                        Kind.CHAIN_BROKEN, "the chain key in the body does not match the key ID");
             }
             return key;
         } catch (EOFException
@@ -66,13 +68,13 @@ public final class EncryptedBody {
                 | DecryptionException cut) {
             throw new SegmentException(
                     Kind.CHAIN_BROKEN,
-                    "it does not begin with the key of its chain: " + cut.getMessage(),
+                    "the body does not start with a chain key: " + cut.getMessage(),
                     cut);
         }
     }
 
     private static String what(Segment segment) {
-        return "the log of revisions %d to %d".formatted(segment.first(), segment.last());
+        return "the segment for revisions %d to %d".formatted(segment.first(), segment.last());
     }
 
     private static String recipients(Segment segment) {

@@ -2,14 +2,13 @@ package dev.quorate.backup.log.segment;
 
 import java.util.List;
 
-/// What a segment says of its encryption, in the clear.
+/// The unencrypted footer fields that are specific to an encrypted segment.
 ///
-/// @param chain [ChainKey#id] of the key with which H is computed: segments of different keys are
-///   of different chains
-/// @param beforeLast H(last - 1), which tells together with the key whether a cluster still has the
-///   same last revision
-/// @param marks samples, each with its hash masked; [SegmentCursor#marks] has them as they are
-/// @param recipients who can open it, the first [#RECIPIENTS_MAX] of them
+/// @param chain the [ChainKey#id]; segments with different keys belong to different chains
+/// @param beforeLast H(last - 1), used with the key to check that the cluster still has the same
+///   last revision
+/// @param marks the HashKV samples with masked hashes; [SegmentCursor#marks] unmasks them
+/// @param recipients the first [#RECIPIENTS_MAX] age recipients
 public record EncryptionHeader(
         long chain, ChainHash beforeLast, List<HashKvSample> marks, List<String> recipients) {
     static final int RECIPIENTS_MAX = 32;
@@ -19,7 +18,7 @@ public record EncryptionHeader(
         recipients = List.copyOf(recipients);
     }
 
-    /// The same mark with its hash masked, or unmasked.
+    /// Masks or unmasks the hash of a sample.
     static HashKvSample masked(HashKvSample mark, ChainKey key) {
         return new HashKvSample(
                 mark.member(),

@@ -4,9 +4,8 @@ import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;
 
-/// etcd's HashKV as one member answered it, kept with the changes that lead to it.
+/// One member's HashKV response, stored with the archived changes up to its revision.
 ///
-/// @param revision at which it was asked for
-/// @param compactRevision the member's own; only marks with the same one compare
+/// @param compactRevision the member's compact revision; samples are comparable only if it is equal
 public record HashKvSample(
         MemberId member, long revision, long compactRevision, int hash, Instant at) {}

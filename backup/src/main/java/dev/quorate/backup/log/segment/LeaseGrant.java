@@ -3,10 +3,8 @@ package dev.quorate.backup.log.segment;
 import java.time.Instant;
 import java.util.OptionalLong;
 
-/// What etcd said of a lease when it was asked: a watch tells neither how long leases last nor of
-/// those that no key hangs on.
+/// The result of a lease TTL query. A watch reports neither TTLs nor leases without keys, so the
+/// archiver queries them separately.
 ///
-/// @param seconds that it was granted for; empty when etcd did not know it any more, or never
-///   answered
-/// @param askedAt when that was
+/// @param seconds the granted TTL; empty if the lease no longer existed or etcd did not respond
 public record LeaseGrant(long lease, OptionalLong seconds, Instant askedAt) {}

@@ -6,10 +6,10 @@ import dev.quorate.io.ContentDigest;
 import java.nio.file.Path;
 import java.time.Instant;
 
-/// A segment in a file of this machine, whole and signed, not necessarily in the store yet.
+/// A finalized, signed segment in a local file, which may not be uploaded yet.
 ///
-/// @param name under which it belongs into the store
-/// @param stored digest of the file
+/// @param name the object name in the store
+/// @param stored the digest of the file
 public record LocalSegment(Path file, SegmentName name, Segment segment, ContentDigest stored) {
     public LineageId lineage() {
         return segment.lineage();
@@ -35,12 +35,12 @@ public record LocalSegment(Path file, SegmentName name, Segment segment, Content
         return segment.notAfter();
     }
 
-    /// The position before its first revision.
+    /// Returns the position before the first revision.
     public LogPosition start() {
         return new LogPosition(lineage(), first() - 1, segment.before());
     }
 
-    /// The position of its last revision.
+    /// Returns the position of the last revision.
     public LogPosition end() {
         return new LogPosition(lineage(), last(), segment.after());
     }

@@ -4,21 +4,19 @@ import dev.quorate.backup.format.LineageId;
 
 import java.util.Optional;
 
-/// How far a chain of changes has come.
+/// A position in a hash chain.
 ///
-/// @param revision the last one that is in it; 0 is possible only where it starts
+/// @param revision the last revision included; can be 0 only at the start of a chain
 /// @param hash H(revision)
 public record LogPosition(LineageId lineage, long revision, ChainHash hash) {
-    /// Where a chain of a log that is not encrypted starts: with the revision after this one.
+    /// Returns the start of an unencrypted chain, whose first change is the next revision.
     ///
-    /// @param revision of the snapshot that it starts from
+    /// @param revision the revision of the base snapshot
     public static LogPosition start(LineageId lineage, long revision) {
         return start(lineage, revision, ChainKey.NONE);
     }
 
-    /// The same of an encrypted log.
-    ///
-    /// @param key of the chain
+    /// Returns the start of a chain with the given key.
     public static LogPosition start(LineageId lineage, long revision, ChainKey key) {
         return new LogPosition(lineage, revision, ChainHash.start(lineage, revision, key));
     }
@@ -28,7 +26,7 @@ public record LogPosition(LineageId lineage, long revision, ChainHash hash) {
         return "revision %d of lineage %s (%s)".formatted(revision, lineage, hash);
     }
 
-    /// Goes on from a position, revision by revision.
+    /// Advances a position one revision at a time.
     static final class Tracker {
         private final LineageId lineage;
         private final RevisionDigest digest;

@@ -1,14 +1,13 @@
 package dev.quorate.backup.log.segment;
 
-/// Computes the chain over one revision that is archived already, to see whether the cluster still
-/// has the same.
+/// Recomputes the chain hash of an archived revision to check that the cluster still has the same
+/// events for it.
 public final class RevisionCheck {
     private final RevisionDigest digest;
     private final ChainHash expected;
 
-    /// @param before H of the revision before
-    /// @param position of the revision
-    /// @param key of the chain
+    /// @param before the chain hash of the preceding revision
+    /// @param position the archived position of the revision
     public RevisionCheck(ChainHash before, LogPosition position, ChainKey key) {
         this.digest = new RevisionDigest(before, key);
         this.expected = position.hash();
@@ -19,7 +18,7 @@ public final class RevisionCheck {
         digest.event(deletion, keyValue);
     }
 
-    /// Whether these were the events that are archived. To be asked once, after the last.
+    /// Returns whether the events match the archive. Call it once, after the last event.
     public boolean same() {
         digest.end();
         return digest.hash().equals(expected);

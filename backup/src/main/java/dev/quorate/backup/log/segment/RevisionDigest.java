@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/// Computes the chain, one revision after the other.
+/// Computes chain hashes one revision at a time.
 final class RevisionDigest {
     private final ChainKey.Sum sum;
     private final ByteBuffer number = ByteBuffer.allocate(Long.BYTES + Integer.BYTES + 1);
@@ -35,7 +35,7 @@ final class RevisionDigest {
         hash = sum.finish();
     }
 
-    /// H of the revision before the last that was ended here.
+    /// Returns the chain hash before the last completed revision.
     Optional<ChainHash> before() {
         return Optional.ofNullable(before).map(ChainHash::of);
     }

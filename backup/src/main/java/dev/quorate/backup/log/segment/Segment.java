@@ -8,21 +8,20 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// What a segment of the log says of itself, in its signed footer: whole revisions `first` to
-/// `last` of one lineage.
+/// The signed footer metadata of a segment, which holds the complete revisions `first` to `last` of
+/// one lineage.
 ///
-/// @param before H(first - 1), which ties it to what comes before
+/// @param before H(first - 1), which links the segment to its predecessor
 /// @param after H(last)
-/// @param events over all its revisions
-/// @param notBefore when the first of its revisions was made, at the earliest
-/// @param notAfter when the last of them had been received
-/// @param marks samples of HashKV; those of an encrypted segment are in its seal
-/// @param auth etcd's users and roles when it was sealed
-/// @param objectBytes of the stored object
-/// @param bodyBytes of what it holds, uncompressed
-/// @param contentSha256 of all bytes of the object before the footer
-/// @param seal how it is encrypted; empty when it is not
-/// @param signer by whose key it is signed
+/// @param events the total number of events
+/// @param notBefore the earliest possible commit time of the first revision
+/// @param notAfter when the last revision was received
+/// @param marks the HashKV samples; an encrypted segment has them in its [EncryptionHeader] instead
+/// @param auth etcd's auth state when the segment was finalized
+/// @param objectBytes the size of the stored object
+/// @param bodyBytes the uncompressed size of the body
+/// @param contentSha256 the digest of all bytes before the footer
+/// @param seal the encryption fields; empty if the segment is not encrypted
 public record Segment(
         LineageId lineage,
         long first,
@@ -50,10 +49,10 @@ public record Segment(
                 marks, size, bodyBytes, content, seal, signer);
     }
 
-    /// Whether a chain starts with it.
+    /// Returns whether this is the first segment of a chain.
     ///
-    /// @param key with which encrypted segments of its lineage are written, or [ChainKey#NONE]
-    /// @return empty for an encrypted one, when this is not the key of its chain
+    /// @param key the chain key of the lineage, or [ChainKey#NONE]
+    /// @return empty if the segment is encrypted and has a different chain key
     public Optional<Boolean> startsChain(ChainKey key) {
         var own = seal.isPresent() ? key : ChainKey.NONE;
         return own.id() == chain()
@@ -61,7 +60,7 @@ public record Segment(
                 : Optional.empty();
     }
 
-    /// [ChainKey#id] of the key of its chain, 0 where it is not encrypted.
+    /// Returns the [ChainKey#id] of the segment, or 0 if it is not encrypted.
     public long chain() {
         return seal.map(EncryptionHeader::chain).orElse(0L);
     }

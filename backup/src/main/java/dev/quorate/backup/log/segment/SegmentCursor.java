@@ -14,8 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// Reads a segment: revision by revision, and of each its events. Memory is that of one event. The
-/// chain is computed along the way, and at the end it must be the one that the footer states.
+/// Reads the revisions and events of one segment, holding one event in memory at a time. It
+/// recomputes the hash chain and compares the result with the footer at the end.
 ///
 /// ```
 /// while (cursor.nextRevision()) {
@@ -53,16 +53,16 @@ public final class SegmentCursor implements AutoCloseable {
                         key);
     }
 
-    /// @param key of the chain, read from the body already where it is encrypted
-    /// @param source is closed with the cursor
+    /// @param key the chain key, already read from the body if the segment is encrypted
+    /// @param source closed with the cursor
     static SegmentCursor over(
             Segment segment, ChainKey key, DataInputStream body, Closeable source) {
         return new SegmentCursor(segment, key, body, source);
     }
 
-    /// Goes on to the next revision, over what was not read of this one.
+    /// Advances to the next revision, skipping any unread events.
     ///
-    /// @return false at the end, when all was found as the footer states it
+    /// @return false at the end, after the content was verified against the footer
     public boolean nextRevision() throws IOException {
         while (inRevision) {
             nextEvent();
@@ -85,9 +85,9 @@ public final class SegmentCursor implements AutoCloseable {
         return true;
     }
 
-    /// Goes on to the next change of this revision.
+    /// Advances to the next event of the current revision.
     ///
-    /// @return false when there is none; the times of the revision are known then
+    /// @return false after the last event, when the revision's timestamps become available
     public boolean nextEvent() throws IOException {
         if (!inRevision) {
             return false;
@@ -96,7 +96,7 @@ public final class SegmentCursor implements AutoCloseable {
         return switch (tag) {
             case SegmentFormat.PUT, SegmentFormat.DELETE -> event(tag == SegmentFormat.DELETE);
             case SegmentFormat.REVISION_END -> endRevision();
-            default -> throw broken("a record of the kind %d within a revision".formatted(tag));
+            default -> throw broken("unexpected record type %d within a revision".formatted(tag));
         };
     }
 
@@ -105,12 +105,13 @@ public final class SegmentCursor implements AutoCloseable {
         take(Integer.BYTES);
         int length = in(body::readInt);
         if (length < 0 || length > Math.min(SegmentFormat.EVENT_BYTES_MAX, bytesLeft)) {
-            throw broken("an event of %d bytes".formatted(length));
+            throw broken("invalid event length %d".formatted(length));
         }
         take(length);
         keyValue = in(() -> body.readNBytes(length));
         if (keyValue.length < length) {
-            throw broken("it unpacks to less than %d bytes".formatted(segment.bodyBytes()));
+            throw broken(
+                    "uncompressed body is shorter than %d bytes".formatted(segment.bodyBytes()));
         }
         chain.event(deletion, keyValue);
         eventsOfRevision++;
@@ -122,7 +123,7 @@ public final class SegmentCursor implements AutoCloseable {
         int stated = in(body::readInt);
         if (stated != eventsOfRevision || stated == 0) {
             throw broken(
-                    "revision %d has %d events, not %d"
+                    "revision %d has an event count of %d, expected %d"
                             .formatted(revision, eventsOfRevision, stated));
         }
         notBefore = SegmentFormat.time(number());
@@ -147,7 +148,7 @@ public final class SegmentCursor implements AutoCloseable {
             tag = tag();
         }
         if (tag != SegmentFormat.BODY_END || bytesLeft != 0) {
-            throw broken("a record of the kind %d at the end".formatted(tag));
+            throw broken("unexpected record type %d at the end".formatted(tag));
         }
         var reached = chain.position();
         if (reached.revision() != segment.last()
@@ -155,7 +156,7 @@ public final class SegmentCursor implements AutoCloseable {
                 || events != segment.events()
                 || leases.size() != segment.leases()) {
             throw broken(
-                    "its changes make %s with %d events, its footer states revision %d (%s) with %d"
+                    "the body ends at %s with event count %d, but the footer says revision %d (%s) with %d"
                             .formatted(
                                     reached,
                                     events,
@@ -170,32 +171,32 @@ public final class SegmentCursor implements AutoCloseable {
         return revision;
     }
 
-    /// Whether the current event is a deletion, of which only the key counts.
+    /// Returns whether the current event is a deletion, for which only the key is meaningful.
     public boolean deletion() {
         return deletion;
     }
 
-    /// `mvccpb.KeyValue` of the current event, as etcd encoded it.
+    /// Returns the `mvccpb.KeyValue` of the current event, as etcd encoded it.
     public byte[] keyValue() {
         return keyValue;
     }
 
-    /// When the revision was made at the earliest, after its last event.
+    /// Returns the earliest possible commit time of the revision. Valid after its last event.
     public Instant notBefore() {
         return notBefore;
     }
 
-    /// When the revision had been received, after its last event.
+    /// Returns when the revision was received. Valid after its last event.
     public Instant notAfter() {
         return notAfter;
     }
 
-    /// What the segment knows of leases, after its last revision.
+    /// Returns the lease records. Valid after the last revision.
     public List<LeaseGrant> leases() {
         return List.copyOf(leases);
     }
 
-    /// Samples of etcd's HashKV that were taken while it was written.
+    /// Returns the unmasked HashKV samples taken while the segment was written.
     public List<HashKvSample> marks() {
         return segment.seal()
                 .map(seal ->
@@ -205,7 +206,7 @@ public final class SegmentCursor implements AutoCloseable {
                 .orElse(segment.marks());
     }
 
-    /// H of the last revision that was read to its end.
+    /// Returns the position of the last revision that was read completely.
     public LogPosition position() {
         return chain.position();
     }
@@ -223,7 +224,8 @@ public final class SegmentCursor implements AutoCloseable {
     private void take(long bytes) throws SegmentException {
         bytesLeft -= bytes;
         if (bytesLeft < 0) {
-            throw broken("it unpacks to more than %d bytes".formatted(segment.bodyBytes()));
+            throw broken(
+                    "uncompressed body is longer than %d bytes".formatted(segment.bodyBytes()));
         }
     }
 
@@ -237,12 +239,12 @@ public final class SegmentCursor implements AutoCloseable {
         } catch (EOFException shortBody) {
             throw new SegmentException(
                     Kind.CHAIN_BROKEN,
-                    "it unpacks to less than %d bytes".formatted(segment.bodyBytes()),
+                    "uncompressed body is shorter than %d bytes".formatted(segment.bodyBytes()),
                     shortBody);
         } catch (ZstdIOException | DecryptionException malformed) {
             throw new SegmentException(
                     Kind.CHAIN_BROKEN,
-                    "it cannot be unpacked: " + malformed.getMessage(),
+                    "cannot decode the body: " + malformed.getMessage(),
                     malformed);
         }
     }

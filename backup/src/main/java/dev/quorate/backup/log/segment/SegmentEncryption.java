@@ -2,19 +2,17 @@ package dev.quorate.backup.log.segment;
 
 import dev.quorate.backup.encryption.AgeRecipients;
 
-/// How segments are encrypted.
+/// The encryption settings for new segments.
 ///
-/// @param key with which their chain is computed
-/// @param recipients who can open them; with a key there is at least one, without it none
+/// @param recipients at least one if there is a chain key, otherwise none
 public record SegmentEncryption(ChainKey key, AgeRecipients recipients) {
-    /// Not at all.
+    /// No encryption.
     public static final SegmentEncryption NONE =
             new SegmentEncryption(ChainKey.NONE, AgeRecipients.NONE);
 
     public SegmentEncryption {
         if (key.keyed() != recipients.any()) {
-            throw new IllegalArgumentException(
-                    "a key without recipients, or recipients without one");
+            throw new IllegalArgumentException("a chain key and recipients must be given together");
         }
     }
 

@@ -2,28 +2,28 @@ package dev.quorate.backup.log.segment;
 
 import java.io.IOException;
 
-/// An object of the log that is not the segment that its name promises. Nothing of it is used.
+/// Signals that an archive object is not the valid segment that its name indicates.
 public final class SegmentException extends IOException {
-    /// What it is instead.
+    /// The type of defect.
     public enum Kind {
-        /// Something else altogether.
-        NO_SEGMENT("is no segment"),
-        /// Its beginning, and not all of it.
+        /// The object is not in the segment format.
+        NO_SEGMENT("is not a segment"),
+        /// The end of the object is missing.
         TRUNCATED("is truncated"),
-        /// The store has it, and a disk has lost it or some of it.
+        /// The object exists, but the store cannot read all of it.
         UNREADABLE("cannot be read"),
-        /// Bytes of it have changed.
+        /// Bytes of the object have changed.
         CORRUPT("is corrupt"),
-        /// A newer Quorate wrote it.
-        TOO_NEW("is of a newer format"),
-        /// Signed, and changed since.
-        FORGED("is forged"),
-        /// Whole, and signed by somebody else.
+        /// A newer Quorate version wrote the segment.
+        TOO_NEW("has a newer format"),
+        /// The segment was modified after it was signed.
+        FORGED("has an invalid signature"),
+        /// The segment is intact but signed by an untrusted key.
         FOREIGN("is signed by another key"),
-        /// Whole, and in the place of another.
-        MISPLACED("is not in its place"),
-        /// What it holds does not make the hash that it states.
-        CHAIN_BROKEN("does not hold what it states");
+        /// The segment is intact but stored under another segment's name.
+        MISPLACED("is stored under the wrong name"),
+        /// The body does not match the chain hash or counts in the footer.
+        CHAIN_BROKEN("has inconsistent content");
 
         private final String text;
 
@@ -31,12 +31,12 @@ public final class SegmentException extends IOException {
             this.text = text;
         }
 
-        /// As it continues a sentence that began with the object's name.
+        /// Returns a predicate that follows the object name in a message.
         public String text() {
             return text;
         }
 
-        /// Whether that can happen to a segment by itself.
+        /// Returns whether this defect can be accidental, as opposed to tampering.
         public boolean damage() {
             return this == TRUNCATED || this == UNREADABLE || this == CORRUPT;
         }

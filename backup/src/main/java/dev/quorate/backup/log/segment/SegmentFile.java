@@ -3,6 +3,7 @@ package dev.quorate.backup.log.segment;
 import com.github.luben.zstd.ZstdInputStream;
 import com.google.common.io.ByteStreams;
 
+import dev.quorate.Text;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.SegmentException.Kind;
@@ -20,7 +21,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
-/// A segment in a file, checked: only what passed all of it is read.
+/// A local segment file that has passed all integrity checks and can be read.
 public final class SegmentFile {
     private static final int BUFFER_BYTES = 256 << 10;
 
@@ -36,11 +37,10 @@ public final class SegmentFile {
         this.footerAt = footerAt;
     }
 
-    /// Looks at every byte: frames, checksums, digest, signature, and whether it is the segment
-    /// that its name says.
+    /// Checks the frames, checksums, digest and signature of a file, and that it matches its name.
     ///
-    /// @param expected name and lineage under which it was found
-    /// @throws SegmentException that tells what is wrong with it
+    /// @param expected the name under which the segment was found
+    /// @throws SegmentException if a check fails
     public static SegmentFile open(
             Path file, LineageId lineage, SegmentName expected, VerifyingKey trusted)
             throws IOException {
@@ -56,8 +56,7 @@ public final class SegmentFile {
             long footerAt = size - SegmentFooter.length(tail);
             if (!SegmentWriter.digest(channel, footerAt).equals(segment.contentSha256())) {
                 throw new SegmentException(
-                        Kind.CORRUPT,
-                        "between its header and byte %d something has changed".formatted(footerAt));
+                        Kind.CORRUPT, "SHA-256 mismatch in the first %d bytes".formatted(footerAt));
             }
             requireSame(header, segment);
             requirePlace(segment, size, lineage, expected);
@@ -66,10 +65,10 @@ public final class SegmentFile {
         }
     }
 
-    /// A segment that was sealed on this machine, found again under its name.
+    /// Opens and checks a segment file in the spool.
     ///
-    /// @return empty when the file has no such name
-    /// @throws SegmentException when it is not what its name promises
+    /// @return empty if the file name is not a segment name
+    /// @throws SegmentException if a check fails
     public static Optional<LocalSegment> sealed(Path file, LineageId lineage, VerifyingKey trusted)
             throws IOException {
         var name = SegmentName.parse(file.getFileName().toString());
@@ -87,12 +86,13 @@ public final class SegmentFile {
     public static void requireSize(SegmentHeader header, long size) throws SegmentException {
         if (size < header.objectBytes()) {
             throw new SegmentException(
-                    Kind.TRUNCATED,
-                    "it ends at byte %d of %d".formatted(size, header.objectBytes()));
+                    Kind.TRUNCATED, "ends at byte %d of %d".formatted(size, header.objectBytes()));
         }
         if (size > header.objectBytes()) {
             throw new SegmentException(
-                    Kind.CORRUPT, "%d bytes follow its end".formatted(size - header.objectBytes()));
+                    Kind.CORRUPT,
+                    "unexpected data after the end (%s)"
+                            .formatted(Text.size(size - header.objectBytes())));
         }
     }
 
@@ -102,8 +102,7 @@ public final class SegmentFile {
                 || header.last() != segment.last()
                 || !header.before().equals(segment.before())
                 || header.sealed() != segment.seal().isPresent()) {
-            throw new SegmentException(
-                    Kind.CORRUPT, "its header and its footer are of different segments");
+            throw new SegmentException(Kind.CORRUPT, "the header does not match the footer");
         }
     }
 
@@ -117,7 +116,7 @@ public final class SegmentFile {
                 || segment.seal().isPresent() != expected.sealed()) {
             throw new SegmentException(
                     Kind.MISPLACED,
-                    "it holds the revisions %d to %d of lineage %s in %d bytes"
+                    "contains revisions %d to %d of lineage %s in %d bytes"
                             .formatted(
                                     segment.first(),
                                     segment.last(),
@@ -131,7 +130,8 @@ public final class SegmentFile {
         if (!segment.signer().equals(trusted)) {
             throw new SegmentException(
                     Kind.FOREIGN,
-                    "%s, not %s".formatted(segment.signer().fingerprint(), trusted.fingerprint()));
+                    "%s, expected %s"
+                            .formatted(segment.signer().fingerprint(), trusted.fingerprint()));
         }
     }
 
@@ -139,7 +139,7 @@ public final class SegmentFile {
         var buffer = ByteBuffer.allocate(Math.toIntExact(length));
         while (buffer.hasRemaining()) {
             if (channel.read(buffer, from + buffer.position()) < 0) {
-                throw new IOException("a segment was cut while it was read");
+                throw new IOException("segment file was truncated while it was being read");
             }
         }
         return buffer.array();
@@ -149,7 +149,7 @@ public final class SegmentFile {
         return segment;
     }
 
-    /// H of the revision before its last, for which a segment in the clear is read as a whole.
+    /// Returns the chain hash H(last - 1). For an unencrypted segment this reads the whole body.
     public ChainHash beforeLast() throws IOException {
         if (segment.seal().isPresent()) {
             return segment.seal().get().beforeLast();
@@ -163,15 +163,15 @@ public final class SegmentFile {
         return before;
     }
 
-    /// Reads one that is not encrypted.
+    /// Reads an unencrypted segment.
     public SegmentCursor read() throws IOException {
         return read(AgeIdentities.NONE);
     }
 
-    /// Reads it from its first revision on. The caller closes the cursor.
+    /// Returns a cursor at the start of the segment. The caller closes it.
     ///
-    /// @param identities that open it where it is encrypted
-    /// @throws dev.quorate.OperatorException [dev.quorate.Failure#WRONG_KEY] when none of them does
+    /// @throws dev.quorate.OperatorException [dev.quorate.Failure#WRONG_KEY] if the segment is
+    ///   encrypted and no identity can decrypt it
     public SegmentCursor read(AgeIdentities identities) throws IOException {
         int bodyAt = header.encode().length;
         var channel = FileChannel.open(file, StandardOpenOption.READ);

@@ -17,15 +17,15 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/// The last frame of a segment: all that is known of it, signed. It is found from the end of the
-/// object, so a catalogue needs to read nothing else.
+/// Encodes and decodes the last frame of a segment, which holds its signed metadata. The footer is
+/// located from the end of the object, so the catalog does not have to read the body.
 public final class SegmentFooter {
     private static final int SIGNATURE_BYTES = 64;
 
     private SegmentFooter() {}
 
-    /// @param segment whose size and signer are yet to be filled in
-    /// @param footerAt where in the object the footer begins
+    /// @param segment the metadata; the object size is computed here
+    /// @param footerAt the offset of the footer in the object
     static byte[] encode(Segment segment, long footerAt, SigningKey key) {
         var buffer = ByteBuffer.allocate(SegmentFormat.FOOTER_BYTES_MAX);
         buffer.position(SegmentFormat.FRAME_HEAD_BYTES);
@@ -33,7 +33,7 @@ public final class SegmentFooter {
         int length = signatureAt + SIGNATURE_BYTES + SegmentFormat.FOOTER_END_BYTES;
         put(segment, footerAt + length, buffer);
         if (buffer.position() != signatureAt) {
-            throw new IllegalStateException("a footer of another size than computed");
+            throw new IllegalStateException("footer size differs from the computed size");
         }
         var signed =
                 Arrays.copyOfRange(buffer.array(), SegmentFormat.FRAME_HEAD_BYTES, signatureAt);
@@ -48,7 +48,7 @@ public final class SegmentFooter {
         return Arrays.copyOf(buffer.array(), length);
     }
 
-    /// How many bytes there are before the signature, the frame's own head included.
+    /// Returns the number of bytes before the signature, including the frame header.
     private static int bytes(Segment segment) {
         return SegmentFormat.FRAME_HEAD_BYTES
                 + SegmentFormat.FOOTER_MAGIC.length
@@ -70,7 +70,7 @@ public final class SegmentFooter {
         return Long.BYTES + ChainHash.BYTES + 1 + recipients;
     }
 
-    /// Of an encrypted segment, those with their hashes masked.
+    /// Returns the samples as stored, which means masked for an encrypted segment.
     private static List<HashKvSample> marks(Segment segment) {
         return segment.seal().map(EncryptionHeader::marks).orElse(segment.marks());
     }
@@ -116,24 +116,24 @@ public final class SegmentFooter {
         }
     }
 
-    /// How long the footer is, as its end says.
+    /// Reads the footer length.
     ///
-    /// @param tail the end of the object
+    /// @param tail the last bytes of the object
     public static int length(byte[] tail) throws SegmentException {
         var buffer = ByteBuffer.wrap(tail);
         int magicAt = tail.length - Integer.BYTES;
         if (magicAt < Integer.BYTES || buffer.getInt(magicAt) != SegmentFormat.END_MAGIC) {
-            throw corrupt("it does not end like a segment");
+            throw corrupt("the end marker is missing");
         }
         int length = buffer.getInt(magicAt - Integer.BYTES);
         if (length < SegmentFormat.FOOTER_END_BYTES + SIGNATURE_BYTES
                 || length > Math.min(tail.length, SegmentFormat.FOOTER_BYTES_MAX)) {
-            throw corrupt("its footer states a length of %d bytes".formatted(length));
+            throw corrupt("invalid footer length %d".formatted(length));
         }
         return length;
     }
 
-    /// @param tail the end of the object, with at least the footer in it
+    /// @param tail the last bytes of the object, including the whole footer
     public static Segment decode(byte[] tail) throws SegmentException {
         int length = length(tail);
         var frame = ByteBuffer.wrap(Arrays.copyOfRange(tail, tail.length - length, tail.length));
@@ -141,32 +141,30 @@ public final class SegmentFooter {
         frame.order(ByteOrder.LITTLE_ENDIAN);
         if (frame.getInt(0) != SegmentFormat.FRAME_MAGIC
                 || frame.getInt(Integer.BYTES) != length - SegmentFormat.FRAME_HEAD_BYTES) {
-            throw corrupt("the beginning of its footer has changed");
+            throw corrupt("invalid frame header in the footer");
         }
         frame.order(ByteOrder.BIG_ENDIAN);
         if (SegmentFormat.crc(frame.array(), 0, crcAt) != frame.getInt(crcAt)) {
-            throw corrupt("its footer has another checksum than it states");
+            throw corrupt("footer checksum mismatch");
         }
         frame.position(SegmentFormat.FRAME_HEAD_BYTES);
         try {
             var segment = fields(frame);
             if (frame.position() != crcAt - SIGNATURE_BYTES) {
-                throw corrupt("its footer has another size than its fields");
+                throw corrupt("the footer length does not match its fields");
             }
             verify(frame.array(), frame.position(), segment.signer());
             return segment;
         } catch (BufferUnderflowException | IllegalArgumentException malformed) {
             throw new SegmentException(
-                    Kind.CORRUPT,
-                    "its footer cannot be read: " + malformed.getMessage(),
-                    malformed);
+                    Kind.CORRUPT, "malformed footer: " + malformed.getMessage(), malformed);
         }
     }
 
     private static Segment fields(ByteBuffer frame) throws SegmentException {
         if (!Arrays.equals(
                 take(frame, SegmentFormat.FOOTER_MAGIC.length), SegmentFormat.FOOTER_MAGIC)) {
-            throw corrupt("its footer does not begin like one");
+            throw corrupt("invalid footer magic");
         }
         var sealed = sealed(Short.toUnsignedInt(frame.getShort()));
         var lineage =
@@ -188,7 +186,7 @@ public final class SegmentFooter {
         var signer = VerifyingKey.decode(take(frame, Byte.toUnsignedInt(frame.get())));
         if (first < 1 || last < first || events < last - first + 1 || leases < 0) {
             throw corrupt(
-                    "its footer states the revisions %d to %d with %d events"
+                    "invalid footer: revisions %d to %d with event count %d"
                             .formatted(first, last, events));
         }
         return new Segment(
@@ -216,7 +214,9 @@ public final class SegmentFooter {
         var beforeLast = ChainHash.of(take(frame, ChainHash.BYTES));
         int count = Byte.toUnsignedInt(frame.get());
         if (count > EncryptionHeader.RECIPIENTS_MAX || chain == 0) {
-            throw corrupt("its footer states %d recipients".formatted(count));
+            throw corrupt(
+                    "invalid encryption fields in the footer (recipient count %d)"
+                            .formatted(count));
         }
         var recipients = new ArrayList<String>();
         for (int i = 0; i < count; i++) {
@@ -228,7 +228,7 @@ public final class SegmentFooter {
     private static List<HashKvSample> marks(ByteBuffer frame) throws SegmentException {
         int count = Short.toUnsignedInt(frame.getShort());
         if (count > SegmentFormat.SAMPLES_MAX) {
-            throw corrupt("its footer states %d samples".formatted(count));
+            throw corrupt("invalid sample count %d in the footer".formatted(count));
         }
         var marks = new ArrayList<HashKvSample>();
         for (int i = 0; i < count; i++) {
@@ -249,20 +249,20 @@ public final class SegmentFooter {
         var signature = Arrays.copyOfRange(frame, signatureAt, signatureAt + SIGNATURE_BYTES);
         if (!signer.verify(content, signature)) {
             throw new SegmentException(
-                    Kind.FORGED, "its signature is of other content or by another key");
+                    Kind.FORGED, "it does not match the footer and the public key");
         }
     }
 
-    /// Whether a format is that of encrypted segments.
+    /// Validates a format version and returns whether it denotes an encrypted segment.
     static boolean sealed(int version) throws SegmentException {
         if (version > SegmentFormat.SEALED) {
             throw new SegmentException(
                     Kind.TOO_NEW,
-                    "a newer Quorate wrote it (format %d, this one knows %d)"
+                    "written by a newer Quorate version (format %d; this version supports up to %d)"
                             .formatted(version, SegmentFormat.SEALED));
         }
         if (version < 1) {
-            throw corrupt("it states the format " + version);
+            throw corrupt("invalid format version " + version);
         }
         return version == SegmentFormat.SEALED;
     }

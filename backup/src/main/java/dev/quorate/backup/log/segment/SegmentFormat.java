@@ -5,16 +5,15 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.zip.CRC32C;
 
-/// The constants of a segment; `docs/formats.md` has the layout byte by byte.
+/// Defines the constants of the segment format, which `docs/formats.md` describes byte by byte.
 public final class SegmentFormat {
-    /// The format of a segment in the clear.
+    /// The format version of unencrypted segments.
     static final int PLAIN = 1;
 
-    /// The format of an encrypted one, the newest that is read.
+    /// The format version of encrypted segments, and the newest supported version.
     static final int SEALED = 2;
 
-    /// Header and footer are zstd's skippable frames, which `zstd -d` passes over (RFC 8878,
-    /// 3.1.2).
+    /// The header and footer are zstd skippable frames, which `zstd -d` ignores (RFC 8878, 3.1.2).
     static final int FRAME_MAGIC = 0x184D2A51;
 
     static final int FRAME_HEAD_BYTES = 8;
@@ -22,12 +21,12 @@ public final class SegmentFormat {
     static final byte[] FOOTER_MAGIC = "QUORLOGF".getBytes(StandardCharsets.US_ASCII);
     static final int END_MAGIC = 0x474F4C51;
 
-    /// Crc, length of the frame and the magic of the end.
+    /// The CRC, the frame length and the end magic.
     static final int FOOTER_END_BYTES = 3 * Integer.BYTES;
 
     public static final int HEADER_BYTES_MAX = 512;
 
-    /// With all the samples and recipients that fit into it.
+    /// Enough for the maximum number of samples and recipients.
     public static final int FOOTER_BYTES_MAX = 8192;
 
     static final int SAMPLES_MAX = 64;
@@ -40,7 +39,7 @@ public final class SegmentFormat {
     static final byte LEASE = 5;
     static final byte CHAIN_KEY = 6;
 
-    /// Far above what etcd takes; the limit of a request is 1.5 MiB by default.
+    /// Far above etcd's request size limit, which is 1.5 MiB by default.
     static final int EVENT_BYTES_MAX = 256 << 20;
 
     private SegmentFormat() {}

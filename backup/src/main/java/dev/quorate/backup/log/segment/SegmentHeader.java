@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/// The first frame of a segment: enough to know what one looks at, and whether all of it is there.
+/// The first frame of a segment, which identifies the segment and makes truncation detectable.
 public record SegmentHeader(
         LineageId lineage,
         long first,
@@ -45,12 +45,11 @@ public record SegmentHeader(
         return buffer.array();
     }
 
-    /// @param bytes from the beginning of the object; more than the header may be there
+    /// @param bytes the first bytes of the object, which may extend past the header
     public static SegmentHeader decode(byte[] bytes) throws SegmentException {
         if (bytes.length < MAGIC_AT + SegmentFormat.HEADER_MAGIC.length) {
             throw new SegmentException(
-                    Kind.TRUNCATED,
-                    "it ends within its header, at byte %d".formatted(bytes.length));
+                    Kind.TRUNCATED, "ends inside the header, at byte %d".formatted(bytes.length));
         }
         var buffer = ByteBuffer.wrap(bytes);
         var framed = buffer.order(ByteOrder.LITTLE_ENDIAN).getInt(0) == SegmentFormat.FRAME_MAGIC;
@@ -63,17 +62,16 @@ public record SegmentHeader(
                         0,
                         SegmentFormat.HEADER_MAGIC.length);
         if (!framed && !ours) {
-            throw new SegmentException(Kind.NO_SEGMENT, "it does not begin like one");
+            throw new SegmentException(Kind.NO_SEGMENT, "the header magic is missing");
         }
         int content = buffer.getInt(Integer.BYTES);
         if (!framed || !ours || content < 0 || content > SegmentFormat.HEADER_BYTES_MAX) {
-            throw corrupt("the beginning of its header has changed");
+            throw corrupt("invalid header magic or length");
         }
         int end = MAGIC_AT + content;
         if (end > bytes.length) {
             throw new SegmentException(
-                    Kind.TRUNCATED,
-                    "it ends within its header, at byte %d".formatted(bytes.length));
+                    Kind.TRUNCATED, "ends inside the header, at byte %d".formatted(bytes.length));
         }
         return decode(buffer.limit(end).order(ByteOrder.BIG_ENDIAN));
     }
@@ -81,7 +79,7 @@ public record SegmentHeader(
     private static SegmentHeader decode(ByteBuffer frame) throws SegmentException {
         int crcAt = frame.limit() - Integer.BYTES;
         if (crcAt < MAGIC_AT || SegmentFormat.crc(frame.array(), 0, crcAt) != frame.getInt(crcAt)) {
-            throw corrupt("its header has another checksum than it states");
+            throw corrupt("header checksum mismatch");
         }
         frame.position(MAGIC_AT + SegmentFormat.HEADER_MAGIC.length);
         try {
@@ -94,7 +92,7 @@ public record SegmentHeader(
             var name = new byte[Byte.toUnsignedInt(frame.get())];
             frame.get(name);
             if (first < 1 || last < first) {
-                throw corrupt("its header states the revisions %d to %d".formatted(first, last));
+                throw corrupt("invalid header: revisions %d to %d".formatted(first, last));
             }
             return new SegmentHeader(
                     new LineageId(new String(name, US_ASCII)),
@@ -105,9 +103,7 @@ public record SegmentHeader(
                     sealed);
         } catch (BufferUnderflowException | IllegalArgumentException malformed) {
             throw new SegmentException(
-                    Kind.CORRUPT,
-                    "its header cannot be read: " + malformed.getMessage(),
-                    malformed);
+                    Kind.CORRUPT, "malformed header: " + malformed.getMessage(), malformed);
         }
     }
 

@@ -5,11 +5,11 @@ import dev.quorate.io.ContentDigest;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// The name of a segment's object: its first and last revision, then the first 8 digits of the
-/// SHA-256 of the object, so that two archivers that cut alike do not write to one place. Sorts by
-/// revision.
+/// The object name of a segment: its first and last revision, then the first 8 hexadecimal digits
+/// of the object's SHA-256. The digest keeps two archivers from colliding on the same range. Names
+/// sort by revision.
 ///
-/// @param sealed whether it is encrypted
+/// @param sealed whether the segment is encrypted
 public record SegmentName(long first, long last, String hash8, boolean sealed) {
     private static final Pattern FORM =
             Pattern.compile("(\\d{20})-(\\d{20})-([0-9a-f]{8})\\.qlog\\.zst(\\.age)?");

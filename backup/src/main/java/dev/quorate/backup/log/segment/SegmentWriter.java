@@ -31,9 +31,10 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 
-/// Makes a segment of a tail: compressed, framed, signed, durable under its name.
+/// Writes buffered changes to a durable segment file: compressed, optionally encrypted, and signed.
 final class SegmentWriter {
-    /// As for snapshots: faster than the wire and within a few percent of the default's size.
+    /// As for snapshots, level 1 is faster than the network and within a few percent of the default
+    /// level's size.
     private static final int COMPRESSION_LEVEL = 1;
 
     private static final int BUFFER_BYTES = 256 << 10;
@@ -57,7 +58,7 @@ final class SegmentWriter {
             Instant notBefore,
             Instant notAfter,
             Surroundings around) {
-        /// Of all that is in this one and in the next.
+        /// Combines this draft with the one that follows it.
         Draft and(Draft next) {
             var newest = new LinkedHashMap<Long, LeaseGrant>();
             leases.forEach(grant -> newest.put(grant.lease(), grant));
@@ -74,10 +75,11 @@ final class SegmentWriter {
         }
     }
 
-    /// @param from where the first of its revisions begins in the tail
-    /// @param to where the last one ends
-    /// @param read is added what is read of the tail
-    /// @param expected of that; empty where nothing was read before
+    /// @param from the buffer offset of the first revision
+    /// @param to the buffer offset after the last revision
+    /// @param read updated with the bytes read from the buffer
+    /// @param expected the expected value of `read`; empty if these bytes are read for the first
+    ///   time
     LocalSegment seal(
             FileChannel tail, long from, long to, Draft draft, CRC32C read, OptionalLong expected)
             throws IOException {
@@ -91,7 +93,8 @@ final class SegmentWriter {
             long bodyBytes = writeBody(tail, from, to, draft.leases(), file, read);
             if (expected.isPresent() && expected.getAsLong() != read.getValue()) {
                 throw new IOException(
-                        "this machine's disk does not give back the changes that it took");
+                        "checksum mismatch in the local segment buffer: the disk returned different"
+                                + " data than was written");
             }
             long footerAt = file.position();
             var segment = segment(draft, bodyBytes);
@@ -152,7 +155,7 @@ final class SegmentWriter {
                         .toList());
     }
 
-    /// @return how many bytes there are uncompressed
+    /// @return the uncompressed size of the body
     private long writeBody(
             FileChannel tail,
             long from,
@@ -193,7 +196,8 @@ final class SegmentWriter {
                 buffer.clear().limit((int) Math.min(buffer.capacity(), to - at));
                 int read = tail.read(buffer, at);
                 if (read < 0) {
-                    throw new IOException("the tail of the log was cut while it was sealed");
+                    throw new IOException(
+                            "segment buffer was truncated while the segment was being written");
                 }
                 body.write(buffer.array(), 0, read);
                 sum.update(buffer.array(), 0, read);
@@ -221,7 +225,7 @@ final class SegmentWriter {
             buffer.clear().limit((int) Math.min(buffer.capacity(), bytes - at));
             int read = file.read(buffer, at);
             if (read < 0) {
-                throw new IOException("a segment was cut while it was read");
+                throw new IOException("segment file was truncated while it was being read");
             }
             digest.update(buffer.flip());
             at += read;
@@ -229,7 +233,7 @@ final class SegmentWriter {
         return ChainHash.of(digest.digest());
     }
 
-    /// A compressor closes what it writes to, and the file is still needed.
+    /// Keeps the underlying stream open when the compressor is closed.
     private static final class Unclosed extends FilterOutputStream {
         Unclosed(OutputStream out) {
             super(out);

@@ -1,4 +1,4 @@
-/// The file format of archive segments.
+/// Implements the file format of archive segments.
 @NullMarked
 package dev.quorate.backup.log.segment;
 

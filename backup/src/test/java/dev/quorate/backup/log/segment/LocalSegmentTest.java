@@ -33,8 +33,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
 
-/// Segments that are encrypted: only the recipients read them, nobody else learns anything of what
-/// was written, and they are put together and continued without an identity all the same.
+/// Tests encrypted segments: only recipients can read them, they reveal nothing about the data, and
+/// they can be merged and continued without an identity.
 class LocalSegmentTest {
     private static final SigningKey KEY = SigningKey.create();
     private static final ChainKey CHAIN = ChainKey.random();
@@ -60,7 +60,7 @@ class LocalSegmentTest {
     }
 
     @Test
-    void severalBecomeOneWithoutAnIdentity() throws Exception {
+    void mergesWithoutIdentity() throws Exception {
         try (var tail = ActiveSegment.open(directory.resolve("tail"), START, SEALING)) {
             for (long revision = 11; revision <= 30; revision++) {
                 Segments.add(tail, revision);
@@ -81,7 +81,7 @@ class LocalSegmentTest {
     }
 
     @Test
-    void aRecipientReadsWhatWasWritten() throws Exception {
+    void recipientReadsWhatWasWritten() throws Exception {
         var file = open(bytes);
 
         assertThat(sealed.name().toString()).endsWith(".qlog.zst.age");
@@ -89,7 +89,7 @@ class LocalSegmentTest {
         try (var cursor = file.read(right)) {
             assertThat(cursor.marks()).isEqualTo(Segments.AROUND.marks());
             while (cursor.nextRevision()) {
-                // To the end, where the chain is compared.
+                // Read to the end, where the chain hash is checked.
             }
             assertThat(cursor.position()).isEqualTo(sealed.end());
             assertThat(cursor.leases()).hasSize(2);
@@ -97,7 +97,7 @@ class LocalSegmentTest {
     }
 
     @Test
-    void othersAreToldForWhomItIs() throws Exception {
+    void errorNamesRecipientsWhenIdentityIsMissingOrWrong() throws Exception {
         var file = open(bytes);
 
         for (var others : List.of(AgeIdentities.NONE, AgeTestKeys.wrong(directory))) {
@@ -112,7 +112,7 @@ class LocalSegmentTest {
     }
 
     @Test
-    void whatLiesInTheClearTellsNoGuessFromAnother() {
+    void unencryptedFieldsCannotConfirmGuess() {
         var segment = sealed.segment();
         var plain = new LogPosition.Tracker(START, ChainKey.NONE);
         for (long revision = 11; revision <= 30; revision++) {
@@ -123,7 +123,8 @@ class LocalSegmentTest {
             plain.end();
         }
 
-        // Whoever knows all but the last value computes the chain, and the hash of the sample.
+        // An attacker who knows all but the last value could compute an unkeyed chain hash and
+        // HashKV.
         assertThat(segment.after()).isNotEqualTo(plain.position().hash());
         assertThat(segment.marks()).isEmpty();
         var mark = Segments.AROUND.marks().getFirst();
@@ -137,7 +138,7 @@ class LocalSegmentTest {
     }
 
     @Test
-    void theSameChangesWithAnotherKeyAreAnotherChain() throws Exception {
+    void sameChangesWithAnotherKeyFormAnotherChain() throws Exception {
         var other = new SegmentEncryption(ChainKey.random(), AgeTestKeys.RECIPIENTS);
         var start = LogPosition.start(Segments.LINEAGE, 10, other.key());
 
@@ -148,7 +149,7 @@ class LocalSegmentTest {
     }
 
     @Test
-    void isNamedTruncatedWhereverItEnds() {
+    void reportsTruncationAtEveryOffset() {
         for (int length = 0; length < bytes.length; length++) {
             var cut = Arrays.copyOf(bytes, length);
             assertThat(catchThrowableOfType(SegmentException.class, () -> open(cut)).kind())
@@ -158,7 +159,7 @@ class LocalSegmentTest {
     }
 
     @Test
-    void isNamedCorruptWhicheverByteChanges() {
+    void reportsCorruptionOfEveryByte() {
         for (int at = 0; at < bytes.length; at++) {
             var changed = bytes.clone();
             changed[at] ^= (byte) (1 << (at % 8));
@@ -169,8 +170,8 @@ class LocalSegmentTest {
     }
 
     @Test
-    void theBodyOfAnotherSegmentIsNotTaken() throws Exception {
-        // Somebody with the signing key and without that of the chain.
+    void rejectsBodyOfAnotherSegment() throws Exception {
+        // The attacker has the signing key but not the chain key.
         var other = new SegmentEncryption(ChainKey.random(), AgeTestKeys.RECIPIENTS);
         var foreign = Segments.seal(directory, START, 20, KEY, other);
         var draft = foreign.segment();
@@ -211,7 +212,7 @@ class LocalSegmentTest {
     }
 
     @Test
-    void theMiddleIsAFileOfAge() throws Exception {
+    void bodyIsAgeFile() throws Exception {
         int headerBytes = 8 + ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getInt(4);
         var middle =
                 Arrays.copyOfRange(bytes, headerBytes, bytes.length - SegmentFooter.length(bytes));
@@ -221,7 +222,7 @@ class LocalSegmentTest {
     }
 
     @Test
-    void aLogIsContinuedAndPutTogetherWithoutAnIdentity() throws Exception {
+    void continuesAndListsArchiveWithoutIdentity() throws Exception {
         try (var store = store()) {
             var log = ChangeLog.open(store, "test", KEY.verifyingKey());
             log.publish(sealed);
@@ -239,7 +240,7 @@ class LocalSegmentTest {
     }
 
     @Test
-    void aWrongIdentityIsFoundBeforeAnythingIsFetched() throws Exception {
+    void detectsWrongIdentityBeforeDownload() throws Exception {
         try (var store = store()) {
             var log = ChangeLog.open(store, "test", KEY.verifyingKey());
             log.publish(sealed);
@@ -255,7 +256,7 @@ class LocalSegmentTest {
     }
 
     @Test
-    void chainsOfDifferentKeysAreNotMixed() throws Exception {
+    void doesNotMixChainsWithDifferentKeys() throws Exception {
         var other = new SegmentEncryption(ChainKey.random(), AgeTestKeys.RECIPIENTS);
         try (var store = store()) {
             var log = ChangeLog.open(store, "test", KEY.verifyingKey()).openedBy(right);

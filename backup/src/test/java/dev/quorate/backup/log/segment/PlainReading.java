@@ -3,13 +3,13 @@ package dev.quorate.backup.log.segment;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 
-/// The body of a segment read as simply as can be, all of it in memory, and as far as it is whole:
-/// what the reader of segments is held against.
+/// A simple in-memory reference parser for segment bodies, which the real reader is compared with.
+/// It stops at the first defect.
 ///
-/// @param end the last revision that is whole
-/// @param whole whether nothing is wrong with it
+/// @param end the last complete revision
+/// @param whole whether the body is valid
 record PlainReading(LogPosition end, long events, long leases, boolean whole) {
-    /// @param start the revisions of the body follow it
+    /// @param start the position before the body's first revision
     static PlainReading of(byte[] body, LogPosition start) {
         var walk = new Walk(ByteBuffer.wrap(body), start);
         boolean whole;
@@ -50,7 +50,8 @@ record PlainReading(LogPosition end, long events, long leases, boolean whole) {
         }
 
         private boolean revision() {
-            // A digest cannot be asked while a revision is under way, so that goes into another.
+            // A tracker cannot report its position in the middle of a revision, so use a second
+            // one.
             var next = new LogPosition.Tracker(chain.position(), ChainKey.NONE);
             if (body.getLong() != chain.revision() + 1) {
                 return false;

@@ -4,7 +4,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/// Writes the body of a segment by hand, record by record, as `docs/formats.md` has it.
+/// Builds a segment body record by record, as specified in `docs/formats.md`.
 final class SegmentBody {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private int changes;
@@ -30,7 +30,7 @@ final class SegmentBody {
                 buffer -> buffer.putInt(keyValue.length).put(keyValue));
     }
 
-    /// Fields 1 and 5 of `mvccpb.KeyValue`, each shorter than 128 bytes.
+    /// Encodes fields 1 and 5 of `mvccpb.KeyValue`. Each must be shorter than 128 bytes.
     private static byte[] keyValue(String key, String value) {
         var keyBytes = key.getBytes(StandardCharsets.UTF_8);
         var valueBytes = value.getBytes(StandardCharsets.UTF_8);

@@ -15,7 +15,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 
-/// Random damage to segments, under checksums and signatures that are right.
+/// Applies random corruption to segments while keeping their checksums and signatures valid.
 class SegmentDamageTest {
     private static final int ROUNDS = 40;
 
@@ -33,7 +33,7 @@ class SegmentDamageTest {
     }
 
     @Test
-    void whatAFuzzerBeginsWithIsReadAsItIs() throws Exception {
+    void readsFuzzerSeeds() throws Exception {
         for (var seed : seeds()) {
             SegmentFuzz.fuzzerTestOneInput(seed);
         }
@@ -41,7 +41,7 @@ class SegmentDamageTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void endsWithAnAnswerWhateverTheBytesAre(long number) {
+    void terminatesCleanlyOnAnyInput(long number) {
         Assertions.assertTimeoutPreemptively(
                 Duration.ofMinutes(2),
                 () -> {

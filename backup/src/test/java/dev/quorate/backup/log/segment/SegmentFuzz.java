@@ -25,13 +25,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/// What a fuzzer calls with bytes of its own making: the reader of segments must answer, whatever
-/// they are, with the changes in them or with a name for what is wrong. Anything else that leaves
-/// this class is a bug.
+/// The fuzz target for the segment reader. For any input, the reader must return the changes or a
+/// descriptive error; any other exception is a bug.
 ///
-/// The bytes are taken for an object as they are, then for one whose lengths, checksums, digest and
-/// signature are made right, and last for the body of a segment, which a reader as simple as can be
-/// reads too: the two must agree on whether it is whole.
+/// Each input is tried in three ways: as a raw object, as an object with repaired lengths,
+/// checksums, digest and signature, and as a segment body. For the body, the reader and
+/// [PlainReading] must agree on whether it is valid.
 public final class SegmentFuzz {
     private static final SigningKey KEY = SigningKey.create();
     private static final LogPosition START = LogPosition.start(Segments.LINEAGE, 10);
@@ -42,7 +41,8 @@ public final class SegmentFuzz {
     private static final int SIGNATURE_BYTES = 64;
     private static final int SIGNER_BYTES = KEY.verifyingKey().encoded().length;
 
-    /// Chain, H(last - 1), and one recipient, in the footer of an encrypted segment.
+    /// The size of the chain ID, H(last - 1) and one recipient in the footer of an encrypted
+    /// segment.
     private static final int SEAL_BYTES =
             Long.BYTES + ChainHash.BYTES + 1 + 1 + AgeTestKeys.RECIPIENT.length();
 
@@ -70,7 +70,7 @@ public final class SegmentFuzz {
         readBody(input);
     }
 
-    /// Small whole segments for a fuzzer to begin with, and bodies of such.
+    /// Writes the seed corpus: small valid segments and segment bodies.
     public static void writeSeeds(Path directory) throws IOException {
         var work = Files.createTempDirectory("quorate-seeds");
         var plain = Segments.seal(work, START, SEEDED_REVISIONS, KEY);
@@ -86,7 +86,7 @@ public final class SegmentFuzz {
         Files.write(directory.resolve("whole"), bodies.last().bytes());
     }
 
-    /// @return whether all of it could be read
+    /// @return whether the whole object could be read
     private static boolean read(byte[] object) throws IOException {
         var claim = Claim.of(object);
         try {
@@ -100,7 +100,7 @@ public final class SegmentFuzz {
         } catch (SegmentException refused) {
             if (String.valueOf(refused.getMessage()).length()
                     <= refused.kind().text().length() + 2) {
-                throw new AssertionError("a refusal without words", refused);
+                throw new AssertionError("error without a description", refused);
             }
             return false;
         } catch (OperatorException closed) {
@@ -117,9 +117,9 @@ public final class SegmentFuzz {
                 try {
                     KeyValue.decode(cursor.keyValue());
                 } catch (SnapshotException named) {
-                    // What etcd could not have written is refused by those who use it.
+                    // Consumers reject events that etcd could not have written.
                     if (named.finding().detail().isEmpty()) {
-                        throw new AssertionError("a finding without words", named);
+                        throw new AssertionError("finding without a description", named);
                     }
                 }
             }
@@ -128,7 +128,8 @@ public final class SegmentFuzz {
         cursor.marks();
     }
 
-    /// What an object says of itself, so that it is not refused for its place already.
+    /// The lineage and name from an object's own header, so that the name check does not reject it
+    /// early.
     private record Claim(LineageId lineage, SegmentName name, VerifyingKey signer) {
         static Claim of(byte[] object) {
             try {
@@ -146,8 +147,8 @@ public final class SegmentFuzz {
         }
     }
 
-    /// The same object as somebody would make it who knows the format and has the key, with what
-    /// the fuzzer did to its fields and its body.
+    /// Repairs an object as an attacker with the signing key would, keeping the fuzzer's changes to
+    /// its fields and body.
     private static Optional<byte[]> mended(byte[] input) {
         if (input.length < 2 * HEAD_BYTES + SegmentFormat.FOOTER_END_BYTES) {
             return Optional.empty();
@@ -213,7 +214,7 @@ public final class SegmentFuzz {
         boolean whole = read(framed(body, plain));
         if (whole != plain.whole()) {
             throw new AssertionError(
-                    "%s by the reader, %s by a plain reading: %s"
+                    "%s according to the reader, %s according to the reference parser: %s"
                             .formatted(named(whole), named(plain.whole()), plain));
         }
     }

@@ -30,7 +30,7 @@ import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.zip.CRC32C;
 
-/// The file of a segment: what goes in comes out, and nothing else is taken for it.
+/// Tests that segment files round-trip and that any modified file is rejected.
 class SegmentTest {
     private static final SigningKey KEY = SigningKey.create();
     private static final LogPosition START = LogPosition.start(Segments.LINEAGE, 10);
@@ -60,7 +60,7 @@ class SegmentTest {
     }
 
     @Test
-    void givesBackWhatWasWritten() throws Exception {
+    void readsWhatWasWritten() throws Exception {
         var file = open(bytes);
 
         assertThat(Segments.read(file)).isEqualTo(LongStream.rangeClosed(11, 30).boxed().toList());
@@ -81,7 +81,7 @@ class SegmentTest {
         assertThat(segment.objectBytes()).isEqualTo(bytes.length);
     }
 
-    /// Three of ten revisions each, once more as one.
+    /// Merges three segments of ten revisions each.
     private LocalSegment merged(ActiveSegment tail) throws IOException {
         for (int part = 0; part < 3; part++) {
             for (int revision = 1; revision <= 10; revision++) {
@@ -94,7 +94,7 @@ class SegmentTest {
     }
 
     @Test
-    void severalBecomeOneThatHoldsAllOfThem() throws Exception {
+    void mergedSegmentContainsAllParts() throws Exception {
         try (var tail = ActiveSegment.open(directory.resolve("tail"), START)) {
             sealed = merged(tail);
             Segments.add(tail, 41);
@@ -109,7 +109,7 @@ class SegmentTest {
         assertThat(file.segment().notBefore()).isEqualTo(Segments.NOON.plusSeconds(10));
         try (var cursor = file.read()) {
             while (cursor.nextRevision()) {
-                // What is known of leases follows them.
+                // The lease records follow the revisions.
             }
             assertThat(cursor.leases())
                     .containsExactly(new LeaseGrant(77, OptionalLong.of(2), Segments.NOON));
@@ -117,10 +117,10 @@ class SegmentTest {
     }
 
     @Test
-    void keepsWhatIsKnownOfLeases() throws Exception {
+    void preservesLeaseRecords() throws Exception {
         try (var cursor = open(bytes).read()) {
             while (cursor.nextRevision()) {
-                // What is not read is passed over, and counts all the same.
+                // Skipped events are still included in the hash.
             }
             assertThat(cursor.leases())
                     .containsExactly(
@@ -130,7 +130,7 @@ class SegmentTest {
     }
 
     @Test
-    void isUnpackedByAnyZstd() throws Exception {
+    void standardZstdDecompressesBody() throws Exception {
         try (var unpacked = new ZstdInputStream(Files.newInputStream(sealed.file()))) {
             var body = unpacked.readAllBytes();
 
@@ -140,7 +140,7 @@ class SegmentTest {
     }
 
     @Test
-    void isNamedTruncatedWhereverItEnds() throws Exception {
+    void reportsTruncationAtEveryOffset() throws Exception {
         for (int length = 0; length < bytes.length; length++) {
             assertThat(problemOf(Arrays.copyOf(bytes, length)))
                     .as("cut at byte %d", length)
@@ -149,7 +149,7 @@ class SegmentTest {
     }
 
     @Test
-    void isNamedCorruptWhicheverByteChanges() {
+    void reportsCorruptionOfEveryByte() {
         for (int at = 0; at < bytes.length; at++) {
             var changed = bytes.clone();
             changed[at] ^= (byte) (1 << (at % 8));
@@ -159,12 +159,12 @@ class SegmentTest {
     }
 
     @Test
-    void isNamedCorruptWhenSomethingFollows() {
+    void reportsTrailingBytesAsCorruption() {
         assertThat(problemOf(Arrays.copyOf(bytes, bytes.length + 1))).isEqualTo(Kind.CORRUPT);
     }
 
     @Test
-    void whatIsSomethingElseIsNoSegment() {
+    void rejectsObjectThatIsNotSegment() {
         assertThat(
                         problemOf(
                                 "{\"format\":1, \"kind\":\"something else\"}"
@@ -173,7 +173,7 @@ class SegmentTest {
     }
 
     @Test
-    void aNewerFormatIsNamedInHeaderAndFooter() {
+    void reportsNewerFormatInHeaderAndFooter() {
         var header = bytes.clone();
         header[SegmentFormat.FRAME_HEAD_BYTES + 9] = 3;
         sum(header, 0, headerBytes - 4);
@@ -186,13 +186,13 @@ class SegmentTest {
         assertThat(problemOf(footer)).isEqualTo(Kind.TOO_NEW);
     }
 
-    /// Makes the checksum right again, as an attacker would.
+    /// Recomputes the checksum, as an attacker would.
     private static void sum(byte[] content, int from, int crcAt) {
         ByteBuffer.wrap(content).putInt(crcAt, SegmentFormat.crc(content, from, crcAt - from));
     }
 
     @Test
-    void aChangeWithARightChecksumIsForged() {
+    void reportsInvalidSignatureWhenChecksumWasRecomputed() {
         var lineageAt = bytes.length - footerBytes + SegmentFormat.FRAME_HEAD_BYTES + 11;
         var changed = bytes.clone();
         changed[lineageAt] = 'b';
@@ -202,14 +202,14 @@ class SegmentTest {
     }
 
     @Test
-    void whatAnotherSignedIsForeign() throws Exception {
+    void rejectsSegmentSignedByAnotherKey() throws Exception {
         var stranger = Segments.seal(directory, START, 20, SigningKey.create());
 
         assertThat(problemOf(Files.readAllBytes(stranger.file()))).isEqualTo(Kind.FOREIGN);
     }
 
     @Test
-    void anotherSegmentInItsPlaceIsMisplaced() throws Exception {
+    void rejectsSegmentUnderWrongName() throws Exception {
         var shorter = Segments.seal(directory, START, 19, KEY);
         var later = Segments.seal(directory, sealed.end(), 20, KEY);
         var lineage = new LineageId("00000000000000aa-test2");
@@ -221,7 +221,7 @@ class SegmentTest {
     }
 
     @Test
-    void headerAndFooterOfTwoSegmentsAreCorrupt() throws Exception {
+    void rejectsHeaderAndFooterFromDifferentSegments() throws Exception {
         var lineage = new LineageId("00000000000000aa-test2");
         var other =
                 Files.readAllBytes(
@@ -232,7 +232,7 @@ class SegmentTest {
     }
 
     @Test
-    void aWriterThatStatesAnotherChainIsFound() throws Exception {
+    void detectsFooterWithWrongChainHash() throws Exception {
         var body = directory.resolve("tail");
         try (var tail = ActiveSegment.open(body, START)) {
             Segments.add(tail, 11);
@@ -241,7 +241,8 @@ class SegmentTest {
                     tail.seal(directory, Segments.AROUND, KEY).file(), directory.resolve("right"));
             var sealedBefore = tail.sealedBytes();
             Segments.add(tail, 13);
-            // What follows in the file is revision 13 alone; it is sealed as if it were 11.
+            // The rest of the file holds only revision 13, which is written as if it were revision
+            // 11.
             tail.begin(14);
             tail.abandon();
             try (var channel = FileChannel.open(body, EnumSet.of(StandardOpenOption.READ))) {
@@ -271,7 +272,7 @@ class SegmentTest {
     }
 
     @Test
-    void anotherOrderOrTypeOfChangesIsAnotherChain() throws Exception {
+    void chainHashDependsOnOrderAndTypeOfEvents() throws Exception {
         var one = chainOf(new Segments.Change(false, "a"), new Segments.Change(false, "b"));
 
         assertThat(
@@ -296,14 +297,14 @@ class SegmentTest {
             for (var change : changes) {
                 tail.event(change.deletion(), change.bytes().getBytes(StandardCharsets.UTF_8));
             }
-            // Times must not matter, so they differ.
+            // Vary the timestamps, which must not affect the hash.
             tail.end(Segments.NOON, Segments.NOON.plusNanos(System.nanoTime() & 0xffff_ffffL));
             return tail.position().hash();
         }
     }
 
     @Test
-    void aRevisionThatIsCutOffIsTakenBack() throws Exception {
+    void discardsIncompleteRevision() throws Exception {
         try (var tail = ActiveSegment.open(directory.resolve("cut"), START)) {
             for (long revision = 11; revision <= 30; revision++) {
                 tail.begin(revision);
@@ -320,7 +321,7 @@ class SegmentTest {
     }
 
     @Test
-    void twoCutsOfTheSameChangesMeetAgain() throws Exception {
+    void chainHashIsIndependentOfSegmentBoundaries() throws Exception {
         var first = Segments.seal(directory, START, 7, KEY);
         var second = Segments.seal(directory, first.end(), 13, KEY);
 
@@ -329,7 +330,7 @@ class SegmentTest {
     }
 
     @Test
-    void aHoleIsNeverWritten() throws Exception {
+    void refusesToSkipRevision() throws Exception {
         try (var tail = ActiveSegment.open(directory.resolve("hole"), START)) {
             assertThatThrownBy(() -> tail.begin(12)).isInstanceOf(IllegalStateException.class);
             assertThatThrownBy(() -> tail.begin(10)).isInstanceOf(IllegalStateException.class);

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Random;
 
-/// Makes segments for tests, with changes that depend on lineage and revision alone.
+/// Creates test segments whose changes depend only on the lineage and revision.
 public final class Segments {
     public static final LineageId LINEAGE = new LineageId("00000000000000aa-test1");
     public static final Instant NOON = Instant.parse("2026-05-01T12:00:00Z");
@@ -50,7 +50,7 @@ public final class Segments {
         tail.end(NOON.plusSeconds(revision - 1), NOON.plusSeconds(revision));
     }
 
-    /// The segment of the revisions after a position.
+    /// Writes a segment with the revisions after a position.
     public static LocalSegment seal(
             Path directory, LogPosition start, int revisions, SigningKey key) throws IOException {
         return seal(directory, start, revisions, key, SegmentEncryption.NONE);
@@ -75,7 +75,7 @@ public final class Segments {
         }
     }
 
-    /// Reads a segment and holds every change against what was written.
+    /// Reads a segment and compares every change with what was written.
     static List<Long> read(SegmentFile file) throws IOException {
         return read(file, AgeIdentities.NONE);
     }

@@ -37,8 +37,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/// A directory store with snapshots of a cluster and the segments behind them, for tests that take
-/// something away from it, change it, or add to it.
+/// A directory store with a cluster's snapshots and segments, for tests that delete, modify or add
+/// objects.
 public final class StoredCluster implements AutoCloseable {
     public static final LineageId LINEAGE = GoldenBackup.LINEAGE;
 
@@ -66,7 +66,7 @@ public final class StoredCluster implements AutoCloseable {
         this.log = ChangeLog.open(store, GoldenBackup.CLUSTER, key.verifyingKey());
     }
 
-    /// A snapshot of revision 142, taken at a time of its own.
+    /// Stores a snapshot of revision 142 with the given time.
     public Manifest snapshot(Instant takenAt) throws Exception {
         return snapshot(takenAt, key);
     }
@@ -78,7 +78,7 @@ public final class StoredCluster implements AutoCloseable {
                 file, GoldenBackup.draft(file, takenAt, recipients), signer, GoldenBackup.around());
     }
 
-    /// Segments of ten revisions each behind a position.
+    /// Stores segments of ten revisions each after a position.
     public List<LocalSegment> segments(LogPosition start, int count) throws Exception {
         return segments(start, count, key);
     }
@@ -130,14 +130,14 @@ public final class StoredCluster implements AutoCloseable {
         return verify(store, highest, turn, percent);
     }
 
-    /// The same, as another shows it.
+    /// Verifies the repository through a wrapped store.
     public VerificationReport verify(
             BackupStore shown, HighWatermark highest, Optional<Path> turn, int percent)
             throws Exception {
         return verify(shown, highest, turn, percent, () -> {});
     }
 
-    /// The same by one who may be overtaken.
+    /// Verifies the repository with a gate that can simulate a lost lock.
     public VerificationReport verify(
             BackupStore shown,
             HighWatermark highest,
@@ -151,18 +151,18 @@ public final class StoredCluster implements AutoCloseable {
                         sealing.any() ? VerificationLevel.CHECKSUM : VerificationLevel.STRUCTURE);
     }
 
-    /// All of it, by a manager that has more to compare it with.
+    /// Verifies the whole repository with additional local state.
     public VerificationReport verify(Known known) throws Exception {
         return review(store, known, () -> {})
                 .run(100, sealing.any() ? VerificationLevel.CHECKSUM : VerificationLevel.STRUCTURE);
     }
 
-    /// A look at one that the catalogue has.
+    /// Verifies one backup from the catalog.
     public VerificationReport verify(Backup backup) throws Exception {
         return review(store, Known.NOTHING, () -> {}).one(backup, VerificationLevel.STRUCTURE);
     }
 
-    /// That an object is named, and that something good is offered.
+    /// Asserts that verification reports the problem and still offers a good backup.
     public VerificationReport expectNamed(String part) throws Exception {
         var findings = verify();
         assertThat(findings.ok()).isFalse();
@@ -189,12 +189,12 @@ public final class StoredCluster implements AutoCloseable {
         return backups.catalogue();
     }
 
-    /// What is restored unless somebody names another.
+    /// Returns the backup that a restore selects by default.
     public Optional<BackupId> chosen() throws IOException {
         return catalogue().latest(key.verifyingKey()).map(Backup::id);
     }
 
-    /// What the catalogue has of one.
+    /// Returns the catalog entry for a manifest.
     public Backup find(Manifest manifest) throws IOException {
         return catalogue().find(manifest.id().toString(), Optional.of(key.verifyingKey()));
     }
