@@ -242,7 +242,7 @@ final class JobDispatcher implements AutoCloseable {
     }
 
     private void survey(Cluster cluster, JobRun run) throws InterruptedException {
-        if (run.result().equals("done") || run.result().equals("found")) {
+        if (run.result().equals(JobRun.SUCCEEDED) || run.result().equals(JobRun.WARNING)) {
             try {
                 duties.survey().make(cluster);
             } catch (OperatorException | IOException unanswered) {
@@ -254,7 +254,7 @@ final class JobDispatcher implements AutoCloseable {
     }
 
     private static void log(String cluster, JobRun run) {
-        var line = run.result().equals("done") ? LOG.atInfo() : LOG.atWarn();
+        var line = run.result().equals(JobRun.SUCCEEDED) ? LOG.atInfo() : LOG.atWarn();
         line.addKeyValue("cluster", cluster)
                 .addKeyValue("schedule", run.kind())
                 .addKeyValue("slot", run.slot())

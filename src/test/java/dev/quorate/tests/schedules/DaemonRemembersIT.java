@@ -62,7 +62,7 @@ class DaemonRemembersIT {
         Files.writeString(
                 scheduled.record("schedule-snapshot.json"),
                 """
-                {"format": 1, "settled": "%s", "failures": 0, "waitingFor": ""}
+                {"format": 1, "completedSlot": "%s", "failures": 0, "totalProblems": 0, "waitingFor": ""}
                 """
                         .formatted(slot.minus(5, ChronoUnit.HOURS)));
         var exposed =
@@ -87,13 +87,13 @@ class DaemonRemembersIT {
                 .hasSize(1)
                 .allSatisfy(run -> {
                     assertThat(Instant.parse(run.path("slot").asString())).isEqualTo(slot);
-                    assertThat(run.path("reason").asString()).isEqualTo("made up");
+                    assertThat(run.path("reason").asString()).isEqualTo("catch-up");
                 });
         servesWhatThePageNames(port);
         assertThat(scheduled.runsDone("drill"))
                 .hasSize(1)
                 .allSatisfy(run -> {
-                    assertThat(run.path("reason").asString()).isEqualTo("made up");
+                    assertThat(run.path("reason").asString()).isEqualTo("catch-up");
                     assertThat(run.path("note").asString()).startsWith("passed: revision ");
                 });
         var protection = scheduled.awaitProtection();

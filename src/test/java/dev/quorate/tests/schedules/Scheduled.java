@@ -152,7 +152,7 @@ record Scheduled(Quorate quorate, ManagedCluster cluster) {
 
     List<JsonNode> runsDone(String schedule) {
         return runs(schedule).stream()
-                .filter(run -> run.path("result").asString().equals("done"))
+                .filter(run -> run.path("result").asString().equals("succeeded"))
                 .toList();
     }
 

@@ -298,7 +298,7 @@ class BackupIT {
         var after = quorate(with(store, "backup", "list", "-c", "dev", "-o", "json")).json();
 
         assertThat(planned.out()).contains("2 of 3 backups would be removed");
-        assertThat(planned.err()).contains("newest verified of its lineage");
+        assertThat(planned.err()).contains("newest verified backup of its lineage");
         assertThat(before.path("items")).hasSize(3);
         assertThat(after.path("items")).hasSize(1);
         assertThat(after.path("items").get(0)).isEqualTo(before.path("items").get(2));

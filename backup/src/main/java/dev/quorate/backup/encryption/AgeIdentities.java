@@ -22,10 +22,12 @@ import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Keys that open what is sealed: X25519 identities of age, `AGE-SECRET-KEY-1…`.
+/// The age X25519 identities (`AGE-SECRET-KEY-1…`) that decrypt backups.
 public final class AgeIdentities {
     public static final AgeIdentities NONE = new AgeIdentities(List.of());
 
+    private static final String IDENTITY_REMEDY =
+            "pass a key file from age-keygen with --identity FILE";
     private static final int FILE_BYTES_MAX = 1 << 20;
 
     private final List<RecipientStanzaReader> keys;
@@ -34,17 +36,15 @@ public final class AgeIdentities {
         this.keys = List.copyOf(keys);
     }
 
-    /// Reads an identity file as age does: a key a line, empty lines and lines with `#` apart.
+    /// Reads an identity file as age does: one key per line, ignoring blank lines and `#` comments.
     ///
-    /// @throws OperatorException naming file and line; never the content, which is secret
+    /// @throws OperatorException with the file and line, but never the secret content
     public static AgeIdentities read(Path file) throws IOException {
         if (!Files.isRegularFile(file)) {
-            throw refused(
-                    file + " is no file", "name the file that age-keygen wrote: --identity F");
+            throw refused(file + " does not exist or is not a regular file", IDENTITY_REMEDY);
         }
         if (Files.size(file) > FILE_BYTES_MAX) {
-            throw refused(
-                    file + " is too large for an identity file", "name another: --identity F");
+            throw refused(file + " is too large to be an identity file", IDENTITY_REMEDY);
         }
         var keys = new ArrayList<RecipientStanzaReader>();
         var number = 0;
@@ -56,9 +56,7 @@ public final class AgeIdentities {
             keys.add(key(file, number, line.strip()));
         }
         if (keys.isEmpty()) {
-            throw refused(
-                    file + " holds no identity",
-                    "name the file that age-keygen wrote: --identity F");
+            throw refused(file + " contains no age identity", IDENTITY_REMEDY);
         }
         return new AgeIdentities(keys);
     }
@@ -67,8 +65,7 @@ public final class AgeIdentities {
         try {
             return Files.readAllLines(file);
         } catch (MalformedInputException binary) {
-            throw refused(
-                    file + " is no text", "name the file that age-keygen wrote: --identity F");
+            throw refused(file + " is not a text file", IDENTITY_REMEDY);
         }
     }
 
@@ -77,9 +74,9 @@ public final class AgeIdentities {
             return X25519RecipientStanzaReaderFactory.newRecipientStanzaReader(text);
         } catch (GeneralSecurityException | IllegalArgumentException wrong) {
             throw refused(
-                    "%s:%d: no X25519 identity of age".formatted(file, line),
-                    "only lines AGE-SECRET-KEY-1... as age-keygen writes them can be used;"
-                            + " decrypt a file with a passphrase first: age -d");
+                    "%s:%d: not an age X25519 identity".formatted(file, line),
+                    "use a file with AGE-SECRET-KEY-1... lines from age-keygen; if it is protected"
+                            + " by a passphrase, decrypt it with age -d first");
         }
     }
 
@@ -88,7 +85,7 @@ public final class AgeIdentities {
                 Failure.BAD_INPUT,
                 ErrorCode.IDENTITY_INVALID,
                 problem,
-                "Nothing was read or written.",
+                "Nothing was changed.",
                 remedy);
     }
 
@@ -96,37 +93,37 @@ public final class AgeIdentities {
         return !keys.isEmpty();
     }
 
-    /// A stream of what was sealed. Closing it leaves the sealed stream open.
+    /// Returns a decrypting stream. Closing it leaves the encrypted stream open.
     ///
-    /// @throws SealException when none of these identities is meant, or the beginning is damaged;
-    ///   reading throws it too
-    public InputStream open(InputStream sealed) throws IOException {
+    /// @throws DecryptionException if no identity matches or the header is corrupt; reads also
+    ///   throw it for corrupt data
+    public InputStream open(InputStream encrypted) throws IOException {
         try {
-            var opened =
+            var decrypted =
                     new StandardDecryptingChannelFactory()
-                            .newDecryptingChannel(Channels.newChannel(sealed), keys);
-            return new Opened(Channels.newInputStream(opened));
+                            .newDecryptingChannel(Channels.newChannel(encrypted), keys);
+            return new DecryptingStream(Channels.newInputStream(decrypted));
         } catch (UnsupportedRecipientStanzaException others) {
             throw new DecryptionException(
                     DecryptionException.Reason.WRONG_IDENTITY,
-                    "it is sealed for other identities",
+                    "it is encrypted for other recipients",
                     others);
-        } catch (GeneralSecurityException | PayloadException | BufferUnderflowException damaged) {
-            // The library reads a header that ends early past its end.
-            throw damaged(damaged);
+        } catch (GeneralSecurityException | PayloadException | BufferUnderflowException corrupt) {
+            // The library reads past the end of a truncated header.
+            throw corrupt(corrupt);
         }
     }
 
-    private static DecryptionException damaged(Exception cause) {
+    private static DecryptionException corrupt(Exception cause) {
         return new DecryptionException(
                 DecryptionException.Reason.DAMAGED,
-                "its seal is broken: " + cause.getMessage(),
+                "the encrypted data is corrupt: " + cause.getMessage(),
                 cause);
     }
 
-    private static final class Opened extends FilterInputStream {
-        Opened(InputStream opened) {
-            super(opened);
+    private static final class DecryptingStream extends FilterInputStream {
+        DecryptingStream(InputStream decrypted) {
+            super(decrypted);
         }
 
         @Override
@@ -140,7 +137,7 @@ public final class AgeIdentities {
             try {
                 return in.read(buffer, offset, length);
             } catch (PayloadException e) {
-                throw damaged(e);
+                throw corrupt(e);
             }
         }
 

@@ -15,10 +15,10 @@ import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Who can open what is sealed: X25519 recipients of age, `age1…`. With none of them nothing is
-/// sealed.
+/// The age X25519 recipients (`age1…`) that backups are encrypted for. An empty list disables
+/// encryption.
 ///
-/// @param texts as age-keygen prints them
+/// @param texts the public keys as age-keygen prints them
 public record AgeRecipients(List<String> texts) {
     public static final AgeRecipients NONE = new AgeRecipients(List.of());
 
@@ -30,14 +30,14 @@ public record AgeRecipients(List<String> texts) {
         return !texts.isEmpty();
     }
 
-    /// A stream that seals what is written to it. It has to be closed, which writes the end and
-    /// leaves the sink open.
+    /// Returns an encrypting stream. It must be closed, which writes the final chunk and leaves the
+    /// sink open.
     ///
-    /// @throws OperatorException when a recipient is none
+    /// @throws OperatorException if a recipient is invalid
     public OutputStream seal(OutputStream sink) throws IOException {
         var writers = writers();
         if (writers.isEmpty()) {
-            throw new IllegalStateException("nothing is sealed for nobody");
+            throw new IllegalStateException("cannot encrypt without recipients");
         }
         try {
             return Channels.newOutputStream(
@@ -45,11 +45,11 @@ public record AgeRecipients(List<String> texts) {
                             .newEncryptingChannel(
                                     Channels.newChannel(new KeptOpen(sink)), writers));
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JDK cannot seal", e);
+            throw new IllegalStateException("this JDK does not support age encryption", e);
         }
     }
 
-    /// @throws OperatorException when one of them is no recipient
+    /// @throws OperatorException if a recipient is invalid
     public void check() {
         writers();
     }
@@ -63,9 +63,9 @@ public record AgeRecipients(List<String> texts) {
                 throw new OperatorException(
                         Failure.BAD_INPUT,
                         ErrorCode.RECIPIENT_INVALID,
-                        "'%s' is no X25519 recipient of age".formatted(text),
-                        "Nothing was read or written.",
-                        "write what age-keygen prints as its public key: age1 and 58 letters and"
+                        "'%s' is not an age X25519 recipient".formatted(text),
+                        "Nothing was changed.",
+                        "use the public key from age-keygen: age1 followed by 58 letters and"
                                 + " digits",
                         wrong);
             }
@@ -73,7 +73,7 @@ public record AgeRecipients(List<String> texts) {
         return writers;
     }
 
-    /// The end of a seal is not the end of the object around it.
+    /// Keeps the sink open, because the enclosing object continues after the encrypted data.
     private static final class KeptOpen extends OutputStream {
         private final OutputStream sink;
 

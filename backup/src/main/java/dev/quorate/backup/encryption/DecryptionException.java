@@ -2,17 +2,17 @@ package dev.quorate.backup.encryption;
 
 import java.io.IOException;
 
-/// What is sealed cannot be opened.
+/// Reports that encrypted data cannot be decrypted.
 public final class DecryptionException extends IOException {
     private static final long serialVersionUID = 1;
 
     private final Reason reason;
 
-    /// Why not.
+    /// The cause of the failure.
     public enum Reason {
-        /// It is sealed for others.
+        /// The data is encrypted for other recipients.
         WRONG_IDENTITY,
-        /// It is not what was sealed.
+        /// The data is corrupt or was modified.
         DAMAGED
     }
 

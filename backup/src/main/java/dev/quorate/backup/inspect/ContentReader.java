@@ -14,9 +14,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.PriorityQueue;
 
-/// Goes through a snapshot and adds up.
+/// Scans a snapshot and totals its keys and sizes by prefix.
 public final class ContentReader {
-    /// With very many groups, those that come last are counted as one.
+    /// Groups beyond this limit are counted as one.
     private static final int GROUPS_MAX = 100_000;
 
     private static final ByteBuffer REST = ByteBuffer.allocate(0);
@@ -47,8 +47,8 @@ public final class ContentReader {
         }
     }
 
-    /// @param file proven sound
-    /// @param largestMax how many of the largest keys to name
+    /// @param file a snapshot whose structure has been verified
+    /// @param largestMax the number of largest keys to list
     public static SnapshotContents read(SnapshotFile file, PathDepth depth, int largestMax)
             throws IOException, InterruptedException {
         var reader = new ContentReader(depth, largestMax);

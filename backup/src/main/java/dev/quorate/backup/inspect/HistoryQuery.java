@@ -2,14 +2,12 @@ package dev.quorate.backup.inspect;
 
 import java.time.Instant;
 
-/// Which part of a history is wanted.
+/// Selects part of the key history.
 ///
-/// @param firstRevision of every lineage
-/// @param lastRevision of every lineage
-/// @param since what was certainly made before is left out
-/// @param until what was certainly made after is left out
-/// @param values whether values are wanted too
-/// @param deletionsOnly whether nothing but deletions is wanted
+/// @param firstRevision applies to every lineage, as does `lastRevision`
+/// @param since excludes changes known to be earlier
+/// @param until excludes changes known to be later
+/// @param values true to include values
 public record HistoryQuery(
         KeyScope keys,
         long firstRevision,
@@ -18,7 +16,7 @@ public record HistoryQuery(
         Instant until,
         boolean values,
         boolean deletionsOnly) {
-    /// Everything that happened to some keys.
+    /// Returns a query for all changes to the keys.
     public static HistoryQuery of(KeyScope keys) {
         return new HistoryQuery(keys, 0, Long.MAX_VALUE, Instant.MIN, Instant.MAX, false, false);
     }
@@ -44,13 +42,13 @@ public record HistoryQuery(
         return since.equals(Instant.MIN) && until.equals(Instant.MAX);
     }
 
-    boolean touches(RevisionRange stretch) {
-        return stretch.first() <= lastRevision
-                && stretch.last() >= firstRevision
-                && within(stretch.notBefore(), stretch.notAfter());
+    boolean touches(RevisionRange range) {
+        return range.first() <= lastRevision
+                && range.last() >= firstRevision
+                && within(range.notBefore(), range.notAfter());
     }
 
-    /// Whether something that was made between two times can be what is wanted.
+    /// Returns true if a change made between the two times can match the query.
     boolean within(Instant notBefore, Instant notAfter) {
         return !notAfter.isBefore(since) && !notBefore.isAfter(until);
     }

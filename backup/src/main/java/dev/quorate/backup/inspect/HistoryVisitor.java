@@ -4,14 +4,14 @@ import dev.quorate.backup.inspect.Timeline.Chapter;
 
 import java.io.IOException;
 
-/// What is done with a history as it is read.
+/// Receives the key history as it is read.
 public interface HistoryVisitor {
-    /// A lineage begins of which something follows.
+    /// Starts a lineage.
     void chapter(Chapter chapter) throws IOException;
 
-    /// Changes come in the order in which they were made.
+    /// Receives a change. Changes arrive in revision order.
     void change(KeyEvent change) throws IOException;
 
-    /// Here something is missing that may have been asked for.
+    /// Receives a gap that may contain matching changes.
     void missing(RevisionRange.Missing gap) throws IOException;
 }

@@ -4,17 +4,17 @@ import dev.quorate.backup.format.LineageId;
 
 import java.time.Instant;
 
-/// Something that happened to a key.
+/// One change to a key.
 ///
-/// @param sub its position among the changes of the same revision, from 0
-/// @param value empty where it was not asked for, and of a deletion
-/// @param valueBytes its length
-/// @param version the number of puts since the key came into being; 0 when it was deleted
-/// @param lease that the key hangs on, or 0
-/// @param notBefore when it was made at the earliest
-/// @param notAfter when it had been made
-/// @param timed whether the two times are those of this change; otherwise they are of a longer
-///   stretch that it lies in
+/// @param sub the position among the changes of the same revision, from 0
+/// @param value empty for a deletion, or if values were not requested
+/// @param valueBytes the length of the value
+/// @param version the number of puts since the key was created; 0 for a deletion
+/// @param lease the ID of the attached lease, or 0
+/// @param notBefore the earliest possible time of the change
+/// @param notAfter the latest possible time of the change
+/// @param timed true if the times were recorded for this change, false if they bound a longer range
+///   of revisions
 public record KeyEvent(
         LineageId lineage,
         long revision,
@@ -29,7 +29,7 @@ public record KeyEvent(
         Instant notBefore,
         Instant notAfter,
         boolean timed) {
-    /// What became of the key.
+    /// The type of change.
     public enum Kind {
         CREATED,
         CHANGED,
@@ -40,7 +40,7 @@ public record KeyEvent(
         return with(earliest, latest, true);
     }
 
-    /// The same in a shorter stretch.
+    /// Returns a copy with narrower, but still approximate, time bounds.
     KeyEvent within(Instant earliest, Instant latest) {
         return with(earliest, latest, false);
     }

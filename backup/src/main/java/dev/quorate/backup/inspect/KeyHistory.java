@@ -24,11 +24,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// Reads what happened to keys, out of log and snapshots: further back than etcd itself remembers,
-/// and over lineages. What is missing is told in its place.
+/// Reads the history of keys from the archive and snapshots, across compactions and lineages. Gaps
+/// are reported in order with the changes.
 ///
-/// @param backups openable for those identities that are at hand
-/// @param scratch for segments, and for snapshots where the log has a hole
+/// @param backups the repository, with the identities available for decryption
+/// @param scratch holds downloaded segments, and snapshots that cover gaps in the archive
 public record KeyHistory(
         BackupRepository backups,
         ChangeLog log,
@@ -38,9 +38,9 @@ public record KeyHistory(
         TransferListener listener) {
     private static final byte[] NO_VALUE = new byte[0];
 
-    /// More changes of one revision than this are given out before its time is known exactly, so
-    /// that a deletion of a million keys takes no more memory than one of a thousand.
-    private static final int HELD_MAX = 10_000;
+    /// The maximum number of changes buffered for one revision. Beyond it, changes are emitted
+    /// before their exact time is known, so that deleting a million keys needs bounded memory.
+    private static final int BUFFERED_MAX = 10_000;
 
     public void read(HistoryQuery query, HistoryVisitor visitor)
             throws IOException, InterruptedException {
@@ -49,8 +49,8 @@ public record KeyHistory(
             if (!wanted.isEmpty()) {
                 visitor.chapter(chapter);
             }
-            for (var stretch : wanted) {
-                new Reading(query, visitor, chapter).read(stretch);
+            for (var range : wanted) {
+                new Reading(query, visitor, chapter).read(range);
             }
         }
     }
@@ -59,7 +59,7 @@ public record KeyHistory(
         private final HistoryQuery query;
         private final HistoryVisitor visitor;
         private final Chapter chapter;
-        private final List<KeyEvent> held = new ArrayList<>();
+        private final List<KeyEvent> buffered = new ArrayList<>();
 
         Reading(HistoryQuery query, HistoryVisitor visitor, Chapter chapter) {
             this.query = query;
@@ -67,69 +67,69 @@ public record KeyHistory(
             this.chapter = chapter;
         }
 
-        void read(RevisionRange stretch) throws IOException, InterruptedException {
-            switch (stretch) {
+        void read(RevisionRange range) throws IOException, InterruptedException {
+            switch (range) {
                 case Logged logged -> log(logged);
                 case Stored stored -> snapshot(stored);
                 case Missing missing -> visitor.missing(missing);
             }
         }
 
-        private void log(Logged stretch) throws IOException, InterruptedException {
-            listener.begun("reading the log of " + chapter.lineage(), 0);
-            long last = Math.min(last(stretch), query.lastRevision());
-            long after = Math.max(first(stretch), query.firstRevision()) - 1;
+        private void log(Logged range) throws IOException, InterruptedException {
+            listener.begun("reading the archive of " + chapter.lineage(), 0);
+            long last = Math.min(last(range), query.lastRevision());
+            long after = Math.max(first(range), query.firstRevision()) - 1;
             while (after < last) {
-                try (var cursor = log.read(catalogue, stretch.lineage(), after, scratch)) {
-                    long reached = log(cursor, stretch, after, last);
+                try (var cursor = log.read(catalogue, range.lineage(), after, scratch)) {
+                    long reached = log(cursor, range, after, last);
                     if (reached >= last) {
                         return;
                     }
-                    after = resume(stretch, reached, last, cursor.unusable());
+                    after = resume(range, reached, last, cursor.unusable());
                 }
             }
         }
 
-        /// Segments that ended before the time that is asked for need not be read, up to the first
-        /// that did not: a clock may have run behind for a while.
-        private long first(Logged stretch) {
+        /// Skips leading segments that ended before the requested time. Later ones are not skipped,
+        /// because the clock may have been behind temporarily.
+        private long first(Logged range) {
             long early =
-                    entries(stretch).stream()
+                    entries(range).stream()
                             .takeWhile(entry -> entry.segment().notAfter().isBefore(query.since()))
                             .mapToLong(Entry::last)
                             .max()
                             .orElse(0);
-            return Math.max(stretch.first(), early + 1);
+            return Math.max(range.first(), early + 1);
         }
 
-        /// Nor need those that began later, after the last that did not.
-        private long last(Logged stretch) {
+        /// Skips trailing segments that started after the requested time.
+        private long last(Logged range) {
             long wanted =
-                    entries(stretch).stream()
+                    entries(range).stream()
                             .filter(entry -> !entry.segment().notBefore().isAfter(query.until()))
                             .mapToLong(Entry::last)
                             .max()
                             .orElse(0);
-            return Math.min(stretch.last(), wanted);
+            return Math.min(range.last(), wanted);
         }
 
-        private List<Entry> entries(Logged stretch) {
+        private List<Entry> entries(Logged range) {
             return catalogue.segments().stream()
-                    .filter(entry -> entry.lineage().equals(stretch.lineage()))
+                    .filter(entry -> entry.lineage().equals(range.lineage()))
                     .toList();
         }
 
-        /// @return the last revision that was read
-        private long log(LogCursor cursor, Logged stretch, long after, long last)
+        /// Returns the last revision that was read.
+        private long log(LogCursor cursor, Logged range, long after, long last)
                 throws IOException, InterruptedException {
             long reached = after;
             while (reached < last && cursor.nextRevision()) {
                 long sub = 0;
                 while (cursor.nextEvent()) {
-                    take(cursor.deletion(), cursor.revision(), sub++, cursor.keyValue(), stretch);
+                    take(cursor.deletion(), cursor.revision(), sub++, cursor.keyValue(), range);
                 }
                 reached = cursor.revision();
-                give(cursor.notBefore(), cursor.notAfter());
+                flush(cursor.notBefore(), cursor.notAfter());
                 if (Thread.interrupted()) {
                     throw new InterruptedException();
                 }
@@ -138,7 +138,7 @@ public record KeyHistory(
         }
 
         private void take(
-                boolean deletion, long revision, long sub, byte[] encoded, RevisionRange stretch)
+                boolean deletion, long revision, long sub, byte[] encoded, RevisionRange range)
                 throws IOException {
             if (query.deletionsOnly() && !deletion) {
                 return;
@@ -147,29 +147,30 @@ public record KeyHistory(
             if (!query.keys().contains(pair.key())) {
                 return;
             }
-            held.add(change(deletion, revision, sub, pair, stretch));
-            if (held.size() == HELD_MAX && query.timeless()) {
-                for (var change : held) {
+            buffered.add(change(deletion, revision, sub, pair, range));
+            if (buffered.size() == BUFFERED_MAX && query.timeless()) {
+                for (var change : buffered) {
                     visitor.change(change);
                 }
-                held.clear();
+                buffered.clear();
             }
         }
 
-        private void give(Instant notBefore, Instant notAfter) throws IOException {
+        private void flush(Instant notBefore, Instant notAfter) throws IOException {
             if (query.within(notBefore, notAfter)) {
-                for (var change : held) {
+                for (var change : buffered) {
                     visitor.change(change.at(notBefore, notAfter));
                 }
             }
-            held.clear();
+            buffered.clear();
         }
 
-        /// Names what a segment should have had, and finds where the log goes on.
-        private long resume(Logged stretch, long reached, long last, List<Unusable> unusable)
+        /// Reports the revisions of an unusable segment as missing, and returns the revision to
+        /// resume after.
+        private long resume(Logged range, long reached, long last, List<Unusable> unusable)
                 throws IOException {
             long next =
-                    entries(stretch).stream()
+                    entries(range).stream()
                             .filter(entry -> entry.first() > reached + 1)
                             .min(Comparator.comparingLong(Entry::first))
                             .map(Entry::first)
@@ -177,13 +178,13 @@ public record KeyHistory(
                             .orElse(last + 1);
             visitor.missing(
                     new Missing(
-                            stretch.lineage(),
+                            range.lineage(),
                             reached + 1,
                             next - 1,
-                            stretch.notBefore(),
-                            stretch.notAfter(),
+                            range.notBefore(),
+                            range.notAfter(),
                             unusable.isEmpty()
-                                    ? List.of("the segment that had them is gone")
+                                    ? List.of("their segment is missing")
                                     : unusable.stream()
                                             .map(bad -> bad.key() + " " + bad.reason())
                                             .distinct()
@@ -191,10 +192,10 @@ public record KeyHistory(
             return next - 1;
         }
 
-        private void snapshot(Stored stretch) throws IOException, InterruptedException {
-            var manifest = stretch.snapshot();
+        private void snapshot(Stored range) throws IOException, InterruptedException {
+            var manifest = range.snapshot();
             if (!backups.openable(manifest)) {
-                visitor.missing(unread(stretch, "which is encrypted: --identity FILE opens it"));
+                visitor.missing(unread(range, "it is encrypted; use --identity FILE"));
                 return;
             }
             scratch.require(manifest.raw().bytes());
@@ -202,29 +203,29 @@ public record KeyHistory(
             try {
                 backups.fetch(manifest, file, listener);
                 try (var snapshot = SnapshotFile.open(file)) {
-                    entries(snapshot, stretch);
+                    entries(snapshot, range);
                 }
             } catch (OperatorException unusable) {
-                visitor.missing(unread(stretch, unusable.problem()));
+                visitor.missing(unread(range, unusable.problem()));
             } finally {
                 Files.deleteIfExists(file);
             }
         }
 
-        private Missing unread(Stored stretch, String why) {
+        private Missing unread(Stored range, String why) {
             return new Missing(
-                    stretch.lineage(),
-                    stretch.first(),
-                    stretch.last(),
-                    stretch.notBefore(),
-                    stretch.notAfter(),
-                    List.of("they are in snapshot %s, %s".formatted(stretch.snapshot().id(), why)));
+                    range.lineage(),
+                    range.first(),
+                    range.last(),
+                    range.notBefore(),
+                    range.notAfter(),
+                    List.of("cannot read snapshot %s: %s".formatted(range.snapshot().id(), why)));
         }
 
-        private void entries(SnapshotFile snapshot, Stored stretch)
+        private void entries(SnapshotFile snapshot, Stored range)
                 throws IOException, InterruptedException {
-            long last = Math.min(stretch.last(), query.lastRevision());
-            var entries = snapshot.entriesFrom(Math.max(stretch.first(), query.firstRevision()));
+            long last = Math.min(range.last(), query.lastRevision());
+            var entries = snapshot.entriesFrom(Math.max(range.first(), query.firstRevision()));
             while (entries.next() && entries.main() <= last) {
                 if (Thread.interrupted()) {
                     throw new InterruptedException();
@@ -234,26 +235,21 @@ public record KeyHistory(
                         || !query.keys().contains(entries.key())) {
                     continue;
                 }
-                var made = chapter.made(entries.main(), stretch);
+                var made = chapter.made(entries.main(), range);
                 if (query.within(made.notBefore(), made.notAfter())) {
                     var pair = KeyValue.decode(entries.encodedKeyValue());
                     visitor.change(
-                            change(
-                                            entries.tombstone(),
-                                            entries.main(),
-                                            entries.sub(),
-                                            pair,
-                                            stretch)
+                            change(entries.tombstone(), entries.main(), entries.sub(), pair, range)
                                     .within(made.notBefore(), made.notAfter()));
                 }
             }
         }
 
         private KeyEvent change(
-                boolean deletion, long revision, long sub, KeyValue pair, RevisionRange stretch) {
+                boolean deletion, long revision, long sub, KeyValue pair, RevisionRange range) {
             var kind = deletion ? Kind.DELETED : pair.version() == 1 ? Kind.CREATED : Kind.CHANGED;
             return new KeyEvent(
-                    stretch.lineage(),
+                    range.lineage(),
                     revision,
                     sub,
                     kind,
@@ -263,8 +259,8 @@ public record KeyHistory(
                     deletion ? 0 : pair.createRevision(),
                     deletion ? 0 : pair.version(),
                     deletion ? 0 : pair.lease(),
-                    stretch.notBefore(),
-                    stretch.notAfter(),
+                    range.notBefore(),
+                    range.notAfter(),
                     false);
         }
     }

@@ -2,14 +2,14 @@ package dev.quorate.backup.inspect;
 
 import java.util.Arrays;
 
-/// Which keys a look is about.
+/// Selects keys by prefix or by exact name.
 public sealed interface KeyScope {
-    /// All that begin with these bytes; without any, all.
+    /// All keys with a prefix. An empty prefix selects all keys.
     record Prefix(byte[] bytes) implements KeyScope {}
 
     record Key(byte[] bytes) implements KeyScope {}
 
-    /// Of the whole key space.
+    /// Returns the scope of all keys.
     static KeyScope all() {
         return new Prefix(new byte[0]);
     }
@@ -23,7 +23,7 @@ public sealed interface KeyScope {
         };
     }
 
-    /// As it stands in a sentence.
+    /// Returns a description for messages.
     default String text() {
         return switch (this) {
             case Prefix(var bytes) -> bytes.length == 0 ? "all keys" : "keys under " + of(bytes);
@@ -31,7 +31,7 @@ public sealed interface KeyScope {
         };
     }
 
-    /// As it is typed.
+    /// Returns the equivalent command-line option.
     default String option() {
         return switch (this) {
             case Prefix(var bytes) -> "--prefix " + ShellText.quoted(of(bytes));

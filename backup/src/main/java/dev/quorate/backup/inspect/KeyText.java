@@ -8,9 +8,8 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
-/// Keys and values as text. They may be any bytes, some of which would drive the terminal of
-/// whoever reads them: those are written as `\xNN`, and a backslash as `\\`. What is written so is
-/// read back as the same bytes.
+/// Converts binary keys and values to printable text and back. Unprintable bytes, which could
+/// manipulate a terminal, are written as `\xNN`, and a backslash as `\\`.
 public final class KeyText {
     private static final int ASCII_PRINTABLE_MIN = 0x20;
     private static final int ASCII_PRINTABLE_MAX = 0x7e;
@@ -60,8 +59,8 @@ public final class KeyText {
         text.append("\\x").append(HexFormat.of().toHexDigits(one));
     }
 
-    /// Whether a reader sees it as what it is: no control, no format character such as those that
-    /// turn the direction of writing, nothing that has no glyph.
+    /// Returns false for control characters, format characters such as bidirectional overrides, and
+    /// characters without a glyph.
     private static boolean visible(int point) {
         return switch (Character.getType(point)) {
             case Character.CONTROL,
@@ -76,9 +75,9 @@ public final class KeyText {
         };
     }
 
-    /// The bytes of a text, as [#of] writes it or as a person types it.
+    /// Parses user input or the output of [#of].
     ///
-    /// @throws IllegalArgumentException when a backslash stands before anything but `\` and `xNN`
+    /// @throws IllegalArgumentException for an escape other than `\\` and `\xNN`
     public static byte[] parse(String text) {
         var bytes = new ByteArrayOutputStream(text.length());
         int at = 0;
@@ -109,7 +108,7 @@ public final class KeyText {
 
     private static IllegalArgumentException wrong(String text, int at, @Nullable Throwable cause) {
         return new IllegalArgumentException(
-                "'%s': a byte is written \\xNN and a backslash \\\\, and this is neither, at %d"
+                "invalid escape in '%s' at position %d: use \\xNN for a byte and \\\\ for a backslash"
                         .formatted(text, at + 1),
                 cause);
     }

@@ -5,16 +5,15 @@ import dev.quorate.backup.format.LineageId;
 import java.time.Duration;
 import java.time.Instant;
 
-/// Deletions of keys of one group, shortly after each other.
+/// A burst of deletions in one group of keys.
 ///
-/// @param prefix that all of the keys have; of a single one the whole key
-/// @param deletions how many; a key that was put again and deleted again counts twice
-/// @param firstRevision of the first deletion
-/// @param lastRevision of the last one
-/// @param from when the first was made, at the earliest
-/// @param until when the last had been made
-/// @param timed whether the times are those of the deletions; otherwise they are of a longer
-///   stretch that these lie in
+/// @param prefix the common prefix of the keys, or the whole key for a single deletion
+/// @param deletions the number of deletions; a key that was recreated and deleted again counts
+///   twice
+/// @param from the earliest possible time of the first deletion
+/// @param until the latest possible time of the last deletion
+/// @param timed true if the times were recorded for these deletions, false if they bound a longer
+///   range of revisions
 public record MassDeletion(
         LineageId lineage,
         byte[] prefix,
@@ -24,8 +23,8 @@ public record MassDeletion(
         Instant from,
         Instant until,
         boolean timed) {
-    /// The last one before the first deletion. What was made after it and deleted in the burst is
-    /// not in it.
+    /// Returns the revision before the first deletion. It lacks keys that were both created and
+    /// deleted during the burst.
     public long revisionBefore() {
         return firstRevision - 1;
     }

@@ -14,10 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 
-/// Puts deletions together that belong together: keys of one group, none later than a while after
-/// the one before.
+/// Groups deletions into bursts: keys of one group that are deleted in quick succession.
 public final class MassDeletionDetector implements HistoryVisitor {
-    /// Where times are not known, so many changes between two deletions part them.
+    /// If times are unknown, deletions more than this many revisions apart belong to separate
+    /// bursts.
     private static final long REVISIONS_APART_MAX = 100;
 
     private static final Comparator<MassDeletion> BY_SIZE =
@@ -27,29 +27,29 @@ public final class MassDeletionDetector implements HistoryVisitor {
     private final Duration quiet;
     private final long deletionsMin;
     private final int burstsMax;
-    private final Map<ByteBuffer, Growing> growing = new HashMap<>();
+    private final Map<ByteBuffer, OpenBurst> open = new HashMap<>();
     private final PriorityQueue<MassDeletion> found = new PriorityQueue<>(BY_SIZE);
     private final List<RevisionRange.Missing> missing = new ArrayList<>();
     private long leftOut;
     private long order;
 
-    /// @param quiet how long nothing of a group is deleted before a burst is over
-    /// @param deletionsMin bursts with fewer are left out
-    /// @param burstsMax the largest so many are kept, 1 at least
+    /// @param quiet the time without a deletion in the group that ends a burst
+    /// @param deletionsMin the minimum size of a reported burst
+    /// @param burstsMax the number of largest bursts to keep; at least 1
     public MassDeletionDetector(Duration quiet, long deletionsMin, int burstsMax) {
         this.quiet = quiet;
         this.deletionsMin = deletionsMin;
         this.burstsMax = burstsMax;
     }
 
-    private static final class Growing {
+    private static final class OpenBurst {
         private final KeyEvent first;
         private final long order;
         private int common;
         private KeyEvent last;
         private long deletions = 1;
 
-        Growing(KeyEvent first, long order) {
+        OpenBurst(KeyEvent first, long order) {
             this.first = first;
             this.order = order;
             this.last = first;
@@ -64,7 +64,7 @@ public final class MassDeletionDetector implements HistoryVisitor {
             deletions++;
         }
 
-        /// What all keys have in common, up to a slash.
+        /// Returns the common prefix of the keys, cut back to a slash.
         private byte[] prefix(int group) {
             int end = common;
             if (deletions > 1) {
@@ -99,7 +99,7 @@ public final class MassDeletionDetector implements HistoryVisitor {
             return;
         }
         var group = ByteBuffer.wrap(PathDepth.NATURAL.group(change.key()));
-        var known = growing.get(group);
+        var known = open.get(group);
         if (known != null && follows(known.last, change)) {
             known.add(change);
             return;
@@ -107,14 +107,14 @@ public final class MassDeletionDetector implements HistoryVisitor {
         if (known != null) {
             close(known);
         }
-        growing.put(group, new Growing(change, order++));
+        open.put(group, new OpenBurst(change, order++));
     }
 
     private boolean follows(KeyEvent before, KeyEvent next) {
         if (before.timed() && next.timed()) {
             return !next.notAfter().isAfter(before.notAfter().plus(quiet));
         }
-        // Of a revision with very many changes some are given out before its time is known.
+        // In a very large revision, some changes arrive before their time is known.
         return before.timed() == next.timed()
                 ? next.revision() - before.revision() <= REVISIONS_APART_MAX
                 : next.revision() == before.revision();
@@ -127,13 +127,13 @@ public final class MassDeletionDetector implements HistoryVisitor {
     }
 
     private void closeAll() {
-        growing.values().stream()
+        open.values().stream()
                 .sorted(Comparator.comparingLong(one -> one.order))
                 .forEach(this::close);
-        growing.clear();
+        open.clear();
     }
 
-    private void close(Growing ended) {
+    private void close(OpenBurst ended) {
         if (ended.deletions < deletionsMin) {
             return;
         }
@@ -144,7 +144,7 @@ public final class MassDeletionDetector implements HistoryVisitor {
         }
     }
 
-    /// The largest that were found, in the order in which they began.
+    /// Returns the largest bursts in chronological order.
     public List<MassDeletion> found() {
         closeAll();
         return found.stream()
@@ -155,12 +155,12 @@ public final class MassDeletionDetector implements HistoryVisitor {
                 .toList();
     }
 
-    /// How many smaller ones there were besides; after [#found].
+    /// Returns the number of smaller bursts that were omitted. Call [#found] first.
     public long leftOut() {
         return leftOut;
     }
 
-    /// Where deletions may have been that nobody knows of.
+    /// Returns the gaps, which may hide further deletions.
     public List<RevisionRange.Missing> missing() {
         return List.copyOf(missing);
     }

@@ -4,25 +4,26 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
-/// How keys are put into groups: by so many of the parts between their slashes.
+/// Groups keys by their first slash-separated path segments.
 ///
-/// @param parts at least 1; 0 for what fits the key: the kind of object for keys of Kubernetes,
-///   such as `/registry/pods/` or `/registry/apps.example.com/widgets/`, else the first part
+/// @param parts the number of segments, or 0 to choose automatically: the resource type for
+///   Kubernetes keys, such as `/registry/pods/` or `/registry/apps.example.com/widgets/`, and
+///   otherwise the first segment
 public record PathDepth(int parts) {
     public static final PathDepth NATURAL = new PathDepth(0);
     public static final int PARTS_MAX = 64;
 
-    /// Where Kubernetes keeps its objects: by default, and in OpenShift.
+    /// The key prefixes of Kubernetes and OpenShift.
     private static final List<byte[]> KUBERNETES =
             List.of(ascii("/registry/"), ascii("/kubernetes.io/"), ascii("/openshift.io/"));
 
-    /// Of these the kind is told only by the part behind (`pkg/registry/core/rest/storage_core.go`
-    /// in Kubernetes: services/specs, services/endpoints).
+    /// Services need one more segment to identify the type: services/specs and services/endpoints
+    /// (`pkg/registry/core/rest/storage_core.go` in Kubernetes).
     private static final byte[] SERVICES = ascii("services");
 
     public PathDepth {
         if (parts < 0 || parts > PARTS_MAX) {
-            throw new IllegalArgumentException("depth %d".formatted(parts));
+            throw new IllegalArgumentException("invalid depth %d".formatted(parts));
         }
     }
 
@@ -30,8 +31,8 @@ public record PathDepth(int parts) {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
-    /// The group that a key is in: the beginning of it, up to and with a slash; empty when it has
-    /// no slash.
+    /// Returns the key's group: its prefix up to and including a slash, or empty if it has no
+    /// slash.
     public byte[] group(byte[] key) {
         int wanted = parts == 0 ? natural(key) : parts;
         int at = key.length > 0 && key[0] == '/' ? 1 : 0;
@@ -57,7 +58,8 @@ public record PathDepth(int parts) {
         return 1;
     }
 
-    /// Behind the name of a group of APIs, which has a dot, stands the kind.
+    /// Returns true if the resource type is in the next segment, as it is after an API group name,
+    /// which contains a dot.
     private static boolean twoParts(byte[] key, int from, int to) {
         for (int i = from; i < to; i++) {
             if (key[i] == '.') {

@@ -6,7 +6,7 @@ import dev.quorate.backup.format.LineageId;
 import java.time.Instant;
 import java.util.List;
 
-/// Revisions of one lineage that are known in one way, or not.
+/// A range of revisions in one lineage, classified by the source of its history.
 public sealed interface RevisionRange {
     LineageId lineage();
 
@@ -14,17 +14,17 @@ public sealed interface RevisionRange {
 
     long last();
 
-    /// When the first of them was made, at the earliest.
+    /// Returns the earliest possible time of the first revision.
     Instant notBefore();
 
-    /// When the last of them had been made, at the latest.
+    /// Returns the latest possible time of the last revision.
     Instant notAfter();
 
-    /// Every change, with its time, in segments of the log.
+    /// Revisions whose changes and times are in archive segments.
     record Logged(LineageId lineage, long first, long last, Instant notBefore, Instant notAfter)
             implements RevisionRange {}
 
-    /// Every change, without its time, in the history that a snapshot still has.
+    /// Revisions whose changes, without times, are in a snapshot's uncompacted history.
     record Stored(
             LineageId lineage,
             long first,
@@ -34,9 +34,9 @@ public sealed interface RevisionRange {
             Manifest snapshot)
             implements RevisionRange {}
 
-    /// Nothing.
+    /// Revisions whose changes are not available.
     ///
-    /// @param reasons in whole sentences
+    /// @param reasons the causes, each a complete clause
     record Missing(
             LineageId lineage,
             long first,

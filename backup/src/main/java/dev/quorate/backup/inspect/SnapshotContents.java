@@ -5,15 +5,15 @@ import dev.quorate.backup.snapshot.SnapshotState;
 
 import java.util.List;
 
-/// What a snapshot holds.
+/// A summary of the keys in a snapshot.
 ///
-/// @param keys that are alive
-/// @param bytes of their keys and values
-/// @param entries all that is stored: old versions and marks of deletion too
-/// @param entryBytes of the keys and values of those
-/// @param leasedKeys that go when their lease does
-/// @param groups the largest first
-/// @param largest keys with the most bytes, the largest first
+/// @param keys the number of live keys
+/// @param bytes the size of the live keys and their values
+/// @param entries the number of stored entries, including old versions and tombstones
+/// @param entryBytes the size of the keys and values of all entries
+/// @param leasedKeys the number of live keys attached to a lease
+/// @param groups the totals by prefix, largest first
+/// @param largest the largest keys, largest first
 public record SnapshotContents(
         long revision,
         long keys,
@@ -30,15 +30,13 @@ public record SnapshotContents(
         largest = List.copyOf(largest);
     }
 
-    /// Keys that begin alike.
+    /// The same totals for the keys with one prefix.
     ///
-    /// @param prefix of all; empty for those that are in no group
-    /// @param keys alive
-    /// @param bytes of their keys and values
-    /// @param entries all that is stored of them
-    /// @param entryBytes of the keys and values of those
+    /// @param prefix empty for keys that belong to no group
     public record Group(byte[] prefix, long keys, long bytes, long entries, long entryBytes) {}
 
-    /// @param revision of its last change
+    /// One of the largest keys.
+    ///
+    /// @param revision the revision of its last change
     public record LargeKey(byte[] key, long bytes, long revision, long version, long lease) {}
 }

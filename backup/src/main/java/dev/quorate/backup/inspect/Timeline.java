@@ -22,27 +22,26 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/// Where the history of a cluster is kept, lineage by lineage, and where it is not kept at all.
+/// Maps the revisions of each lineage to the source of their history: the archive, a snapshot, or
+/// none.
 ///
-/// @param chapters the lineage that began first comes first
+/// @param chapters the lineages, oldest first
 public record Timeline(List<Chapter> chapters) {
-    /// The revision of the first change that a cluster can make.
+    /// The revision of the first change in a new cluster.
     private static final long FIRST_CHANGE = 2;
 
     public Timeline {
         chapters = List.copyOf(chapters);
     }
 
-    /// @param notBefore the earliest time
-    /// @param notAfter the latest time
+    /// The earliest and latest possible time of a change.
     public record Made(Instant notBefore, Instant notAfter) {}
 
-    /// One lineage.
+    /// The history of one lineage.
     ///
-    /// @param origin where its data comes from, when it was restored or rolled back
-    /// @param stretches from its first known revision to its last, each the successor of the one
-    ///   before
-    /// @param snapshots whose times contradict no other's, by revision
+    /// @param origin the source of its data, if it was restored or rolled back
+    /// @param stretches contiguous ranges from its first known revision to its last
+    /// @param snapshots the snapshots with consistent timestamps, by revision
     public record Chapter(
             LineageId lineage,
             Optional<LineageOrigin> origin,
@@ -53,9 +52,9 @@ public record Timeline(List<Chapter> chapters) {
             snapshots = List.copyOf(snapshots);
         }
 
-        /// When a revision of a stretch was made. A snapshot that has not got so far was taken
-        /// before, and one that has it later. Where they contradict each other, the clock was wrong
-        /// at one of them, and only the stretch tells.
+        /// Returns the time bounds of a revision: after the snapshots that lack it, and before
+        /// those that contain it. If these contradict each other, a clock was wrong, and the bounds
+        /// of the range are used.
         public Made made(long revision, RevisionRange in) {
             var notBefore = notBefore(revision, in);
             var notAfter = notAfter(revision, in);
@@ -93,13 +92,13 @@ public record Timeline(List<Chapter> chapters) {
         }
     }
 
-    /// @param cards how each lineage began, as far as that is recorded
-    /// @param trusted whose snapshots count
-    /// @param now by when all had been made
+    /// @param manifests the lineage manifests, which record how each lineage started
+    /// @param trusted the key that snapshots must be signed with
+    /// @param now an upper bound for the time of all changes
     public static Timeline of(
             Catalog backups,
             LogCatalog log,
-            List<LineageManifest> cards,
+            List<LineageManifest> manifests,
             VerifyingKey trusted,
             Instant now) {
         var bases = backups.backups().stream().filter(backup -> backup.choosable(trusted)).toList();
@@ -110,8 +109,8 @@ public record Timeline(List<Chapter> chapters) {
         return new Timeline(
                 lineages.stream()
                         .map(lineage ->
-                                new Weaver(lineage, bases, runs, log, now)
-                                        .chapter(origin(cards, lineage)))
+                                new LineageBuilder(lineage, bases, runs, log, now)
+                                        .chapter(origin(manifests, lineage)))
                         .filter(chapter -> !chapter.stretches().isEmpty())
                         .sorted(
                                 Comparator.comparing(Chapter::begins)
@@ -119,15 +118,16 @@ public record Timeline(List<Chapter> chapters) {
                         .toList());
     }
 
-    private static Optional<LineageOrigin> origin(List<LineageManifest> cards, LineageId lineage) {
-        return cards.stream()
-                .filter(card -> card.lineage().equals(lineage))
+    private static Optional<LineageOrigin> origin(
+            List<LineageManifest> manifests, LineageId lineage) {
+        return manifests.stream()
+                .filter(manifest -> manifest.lineage().equals(lineage))
                 .findFirst()
                 .flatMap(LineageManifest::origin);
     }
 
-    /// Lays the stretches of one lineage end to end.
-    private static final class Weaver {
+    /// Builds the contiguous ranges of one lineage.
+    private static final class LineageBuilder {
         private final LineageId lineage;
         private final List<Manifest> bases;
         private final List<Run> runs;
@@ -135,15 +135,20 @@ public record Timeline(List<Chapter> chapters) {
         private final List<Hole> damaged;
         private final Instant now;
 
-        /// Snapshots of which no other tells that the clock was wrong.
+        /// The snapshots whose timestamps no other snapshot contradicts.
         private final List<Manifest> timely;
 
         private final List<RevisionRange> stretches = new ArrayList<>();
 
-        /// When the last change of the stretches so far had been made for all that is known.
+        /// The best known time of the last change in the ranges built so far.
         private Instant reached = Instant.EPOCH;
 
-        Weaver(LineageId lineage, List<Backup> bases, List<Run> runs, LogCatalog log, Instant now) {
+        LineageBuilder(
+                LineageId lineage,
+                List<Backup> bases,
+                List<Run> runs,
+                LogCatalog log,
+                Instant now) {
             this.lineage = lineage;
             this.now = now;
             this.bases =
@@ -184,7 +189,7 @@ public record Timeline(List<Chapter> chapters) {
             return new Chapter(lineage, origin, stretches, timely);
         }
 
-        /// One from the future tells nothing of others.
+        /// Ignores snapshots with future timestamps, which say nothing about the others.
         private boolean isTimely(Manifest base) {
             return !base.takenAt().isAfter(now)
                     && bases.stream()
@@ -192,19 +197,19 @@ public record Timeline(List<Chapter> chapters) {
                             .noneMatch(other -> contradict(base, other));
         }
 
-        /// Whether the one with more revisions was taken earlier.
+        /// Returns true if the snapshot with the higher revision has the earlier timestamp.
         private static boolean contradict(Manifest one, Manifest other) {
             return Long.compare(one.revision(), other.revision())
                             * one.takenAt().compareTo(other.takenAt())
                     < 0;
         }
 
-        /// Of a lineage that goes on with revisions of another, or far above them. What is known to
-        /// be missing was there.
+        /// Returns the first revision of a lineage that continues, or is bumped above, the
+        /// revisions of another. Recorded gaps count as part of the lineage.
         private long firstKnown() {
             return Math.min(
                     firstKept(),
-                    // Retention counts from the first revision that there can be.
+                    // Skip retention gaps, which always start at revision 1.
                     gaps.stream()
                             .filter(gap -> !gap.intended())
                             .mapToLong(gap -> Math.max(FIRST_CHANGE, gap.first()))
@@ -214,17 +219,17 @@ public record Timeline(List<Chapter> chapters) {
 
         private long firstKept() {
             long logged = runs.isEmpty() ? Long.MAX_VALUE : runs.getFirst().first();
-            return bases.stream().mapToLong(Weaver::historyFrom).reduce(logged, Math::min);
+            return bases.stream().mapToLong(LineageBuilder::historyFrom).reduce(logged, Math::min);
         }
 
-        /// The first revision of which a snapshot still has every change.
+        /// Returns the first revision of the snapshot's uncompacted history.
         private static long historyFrom(Manifest base) {
             return Math.max(FIRST_CHANGE, base.compactRevision() + 1);
         }
 
         private RevisionRange logged(Run run, long first) {
             var segments = run.segments().stream().map(LogCatalog.Entry::segment).toList();
-            // Its clock may have run ahead.
+            // The archiver's clock may have been ahead.
             reached =
                     Stream.concat(
                                     Stream.of(now, segments.getLast().notAfter()),
@@ -241,9 +246,7 @@ public record Timeline(List<Chapter> chapters) {
                     Collections.max(segments.stream().map(Segment::notAfter).toList()));
         }
 
-        /// Fills a hole in the log with what snapshots have.
-        ///
-        /// @return the first revision behind it
+        /// Fills a gap in the archive from snapshots, and returns the first revision after the gap.
         private long snapshots(long first, long last) {
             long next = first;
             while (next <= last) {
@@ -257,7 +260,7 @@ public record Timeline(List<Chapter> chapters) {
                                 ? Math.min(last, base.get().revision())
                                 : bases.stream()
                                         .filter(one -> one.revision() >= at)
-                                        .mapToLong(Weaver::historyFrom)
+                                        .mapToLong(LineageBuilder::historyFrom)
                                         .filter(from -> from > at && from <= last)
                                         .map(from -> from - 1)
                                         .min()
@@ -288,7 +291,7 @@ public record Timeline(List<Chapter> chapters) {
                                     damaged.stream()
                                             .filter(of -> of.first() <= last && of.last() >= first)
                                             .flatMap(of -> of.reasons().stream())
-                                            .map("the segment that had them "::concat))
+                                            .map("their segment "::concat))
                             .distinct()
                             .toList();
             return new RevisionRange.Missing(
@@ -306,12 +309,13 @@ public record Timeline(List<Chapter> chapters) {
             }
             return List.of(
                     first == FIRST_CHANGE
-                            ? "etcd had compacted them before anything was archived"
-                            : "no segment has them, and no snapshot was taken before etcd compacted"
-                                    + " them");
+                            ? "etcd compacted them before archiving started"
+                            : "they were not archived, and no snapshot was taken before etcd"
+                                    + " compacted them");
         }
 
-        /// When what comes after a revision is known to have been there.
+        /// Returns the earliest time at which the history is known to have reached the end of this
+        /// revision.
         private Optional<Instant> timeAfter(long revision) {
             var logged =
                     runs.stream()

@@ -15,14 +15,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// What is to be removed from a store, and what stays, with the reasons.
+/// The objects that a prune removes and retains, with the reasons.
 ///
-/// @param backups those that the cluster signed; others are never touched
-/// @param own the backups that the plan is about
-/// @param log the segments of its archive
-/// @param orphans data without a manifest, old enough to be removed
-/// @param before what can be brought back now
-/// @param after what can be brought back when all that was removed
+/// @param backups the decisions for backups that the cluster signed; other backups are never
+///   touched
+/// @param own the catalog entries of those backups
+/// @param log the decisions for archive segments
+/// @param orphans data without a manifest that is old enough to remove
+/// @param before the recovery window now
+/// @param after the recovery window after the prune
 public record PrunePlan(
         RetentionPlan backups,
         Map<RetentionCandidate, Backup> own,
@@ -42,7 +43,7 @@ public record PrunePlan(
     public Backup backup(Verdict verdict) {
         var backup = own.get(verdict.backup());
         if (backup == null) {
-            throw new IllegalStateException("planned for an unknown backup " + verdict);
+            throw new IllegalStateException("plan contains an unknown backup: " + verdict);
         }
         return backup;
     }
@@ -51,27 +52,27 @@ public record PrunePlan(
         return backups.removed().stream().map(verdict -> backup(verdict).manifest()).toList();
     }
 
-    /// What of the window that some rules promise can no longer be brought back when all that was
-    /// removed.
-    public List<Hole> lostOf(RetentionPolicy rules, Instant now) {
+    /// Returns the revisions within the policy's recovery window that this plan would make
+    /// unrestorable.
+    public List<Hole> lostOf(RetentionPolicy policy, Instant now) {
         var all = own.keySet();
-        var start = rules.windowStart(all, now);
+        var start = policy.windowStart(all, now);
         return before.lostIn(after, "").stream()
                 .filter(lost ->
-                        rules.windowBase(lost.lineage(), all, start, now)
+                        policy.windowBase(lost.lineage(), all, start, now)
                                 .filter(base -> lost.last() < base.id().revision())
                                 .isEmpty())
                 .toList();
     }
 
-    /// Whether everything that goes by it went by the other, too.
+    /// Returns true if this plan removes nothing beyond what the other plan removes.
     public boolean within(PrunePlan other) {
         return other.unnecessary().containsAll(unnecessary())
                 && other.log().removed().containsAll(log.removed())
                 && other.orphans().containsAll(orphans);
     }
 
-    /// The verified backup of each lineage that makes older ones unnecessary.
+    /// Returns each lineage's newest retained verified backup, which supersedes the older ones.
     public Map<LineageId, Manifest> anchors() {
         var anchors = new HashMap<LineageId, Manifest>();
         backups.kept().stream()

@@ -3,6 +3,7 @@ package dev.quorate.backup.retention;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
@@ -27,11 +28,13 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/// Removes from a store what the rules no longer need: plan first, then as it was planned. What is
-/// removed has a name before it goes, and that which makes it unnecessary is looked for in the
-/// store again and again: a listing may be late, and an earlier run may have ended half-way.
+/// Plans and performs the removal of expired backups and segments.
+///
+/// Removed revisions are recorded as a gap before they are deleted. The backup that supersedes them
+/// is rechecked in the store throughout, because listings can be stale and an earlier run may have
+/// been interrupted.
 public final class Pruner {
-    /// Longer than any upload that still moves.
+    /// Longer than any upload that is still making progress.
     private static final Duration ORPHAN_AGE_MIN = Duration.ofHours(24);
 
     private final BackupRepository backups;
@@ -53,10 +56,10 @@ public final class Pruner {
         this.clock = clock;
     }
 
-    /// What was removed.
+    /// The result of a prune.
     ///
-    /// @param bytes of all of it
-    /// @param waiting backups that are no longer needed either, and go another time
+    /// @param bytes the total size of the removed objects
+    /// @param waiting the number of expired backups left for a later run
     public record Done(List<Manifest> backups, int segments, int orphans, long bytes, int waiting) {
         public Done {
             backups = List.copyOf(backups);
@@ -65,15 +68,15 @@ public final class Pruner {
         public static final Done NOTHING = new Done(List.of(), 0, 0, 0, 0);
     }
 
-    /// Looks at the store and changes nothing.
+    /// Plans a prune without changing the store.
     ///
-    /// @throws OperatorException [Failure#REFUSED] when the plan would break the window: a rule is
-    ///   wrong, and nothing is removed by it
+    /// @throws OperatorException [Failure#REFUSED] if the plan would break the recovery window,
+    ///   which indicates a bug in a retention rule
     public PrunePlan plan() throws IOException {
         return plan(Instant.MAX);
     }
 
-    /// @param moment what was taken from then on stays for now, and so do the changes since
+    /// @param moment the cutoff; backups and changes from this time on are retained for now
     private PrunePlan plan(Instant moment) throws IOException {
         var now = clock.instant();
         var catalogue = backups.catalogue();
@@ -130,7 +133,7 @@ public final class Pruner {
         return RecoveryWindow.of(left, segments.without(logPlan.removed()), key.verifyingKey());
     }
 
-    /// No rule is trusted with what it must never do.
+    /// Checks independently of the retention rules that the recovery window stays intact.
     private void requireWindow(PrunePlan plan, Instant now) {
         var lost = plan.lostOf(policy, now);
         if (!lost.isEmpty()) {
@@ -138,18 +141,21 @@ public final class Pruner {
             throw new OperatorException(
                     Failure.REFUSED,
                     ErrorCode.WINDOW_WOULD_BREAK,
-                    "revisions %d to %d of lineage %s lie in the window of %s and would be lost"
+                    "cannot prune: revisions %d to %d of lineage %s are in the %s recovery window and would be lost"
                             .formatted(
-                                    first.first(), first.last(), first.lineage(), policy.window()),
+                                    first.first(),
+                                    first.last(),
+                                    first.lineage(),
+                                    Text.duration(policy.window())),
                     "Nothing was removed.",
-                    "look at them: quorate backup window -c " + backups.cluster());
+                    "quorate backup window -c " + backups.cluster());
         }
     }
 
-    /// Removes what was shown to a person, who may have taken hours over it: the plan is made anew,
-    /// and nothing goes that they have not seen.
+    /// Performs a plan that an operator confirmed, possibly hours later. It plans again and removes
+    /// nothing that was not in the confirmed plan.
     ///
-    /// @throws OperatorException [Failure#REFUSED] when more would go now
+    /// @throws OperatorException [Failure#REFUSED] if the new plan would remove more
     public Done carryOutShown(PrunePlan shown, SnapshotUploader.Gate before)
             throws IOException, InterruptedException {
         var plan = plan();
@@ -157,17 +163,18 @@ public final class Pruner {
             throw new OperatorException(
                     Failure.REFUSED,
                     ErrorCode.CONFLICT,
-                    "the store has changed since this plan was made, and more would go now",
+                    "cannot prune: the store changed after the plan was made, and more would be"
+                            + " removed now",
                     "Nothing was removed.",
-                    "run the same command again: it makes a new plan");
+                    "run the command again to review a new plan");
         }
         return carryOut(plan, before);
     }
 
-    /// Removes what is planned.
+    /// Performs a plan.
     ///
-    /// @param before is passed before each effect
-    /// @throws OperatorException [Failure#REFUSED] when that which is to stay is not there
+    /// @param before checked before each side effect
+    /// @throws OperatorException [Failure#REFUSED] if a backup that must be retained is missing
     public Done carryOut(PrunePlan plan, SnapshotUploader.Gate before)
             throws IOException, InterruptedException {
         return carryOut(plan, 0, before);
@@ -176,9 +183,10 @@ public final class Pruner {
     private Done carryOut(PrunePlan plan, int waiting, SnapshotUploader.Gate before)
             throws IOException, InterruptedException {
         var removal = new BackupDeleter(backups, key.verifyingKey(), plan.anchors(), before);
-        // What is named as removed must go: nobody would miss it any more.
+        // Check before recording the gaps: once revisions are recorded as removed, their loss is no
+        // longer reported.
         removal.requireAnchors();
-        name(plan, before);
+        recordGaps(plan, before);
         var removed = removal.remove(plan.unnecessary());
         var segments = removal.remove(log, plan.log().removed());
         long orphanBytes = 0;
@@ -197,8 +205,8 @@ public final class Pruner {
                 waiting);
     }
 
-    /// A hole that retention makes is told from one that somebody else makes.
-    private void name(PrunePlan plan, SnapshotUploader.Gate before)
+    /// Records the revisions to be removed, to distinguish pruning from data loss.
+    private void recordGaps(PrunePlan plan, SnapshotUploader.Gate before)
             throws IOException, InterruptedException {
         var last = new TreeMap<LineageId, Long>();
         for (var lineage : plan.log().lineages()) {
@@ -212,8 +220,8 @@ public final class Pruner {
         plan.before().lostIn(plan.after(), Gap.RETENTION).stream()
                 .filter(lost -> archived.contains(lost.lineage()))
                 .forEach(lost -> last.merge(lost.lineage(), lost.last(), Math::max));
-        // Changes to which only a removed snapshot led that nobody would choose: no window had
-        // them.
+        // Include changes that were reachable only from a removed, ineligible snapshot. They were
+        // never part of a recovery window.
         for (var lineage : plan.log().lineages()) {
             plan.after().ranges().stream()
                     .filter(range -> range.lineage().equals(lineage.lineage()))
@@ -237,8 +245,8 @@ public final class Pruner {
                                 && backup.id().revision() < range.first());
     }
 
-    /// For those who do it by the clock: of a plan that a person should look at twice, only the
-    /// beginning is carried out.
+    /// Prunes on a schedule. If the plan is large enough to need confirmation, only its oldest part
+    /// is performed.
     public Done run(SnapshotUploader.Gate before) throws IOException, InterruptedException {
         var plan = plan();
         if (plan.nothingToDo()) {

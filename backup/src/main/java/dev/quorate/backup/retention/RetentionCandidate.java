@@ -3,16 +3,17 @@ package dev.quorate.backup.retention;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 
-/// A backup as retention sees it. Those of other signers are none: they are never touched.
+/// A backup as input to the retention policy. Backups from other signers are never candidates.
 ///
-/// @param held whether it is kept whatever the rules say
+/// @param held true if a hold exempts the backup from retention
 public record RetentionCandidate(BackupId id, LineageId lineage, Standing standing, boolean held) {
-    /// What a backup counts for.
+    /// The verification state of a backup.
     public enum Standing {
         VERIFIED,
-        /// Perhaps of a cluster that had lost its data: it displaces no other.
+        /// Possibly taken from a cluster that had lost its data. It never supersedes another
+        /// backup.
         SUSPECT,
-        /// Damaged, or it could not be read when it was looked at.
+        /// Corrupt, or unreadable during its last verification.
         UNVERIFIED
     }
 
@@ -20,7 +21,7 @@ public record RetentionCandidate(BackupId id, LineageId lineage, Standing standi
         return standing == Standing.VERIFIED;
     }
 
-    /// What it would be if nothing were wrong with its bytes.
+    /// Returns this candidate as if it had passed verification.
     RetentionCandidate ifWhole() {
         return standing == Standing.UNVERIFIED
                 ? new RetentionCandidate(id, lineage, Standing.VERIFIED, held)

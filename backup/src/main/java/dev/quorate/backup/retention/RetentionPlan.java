@@ -5,19 +5,21 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// What is to become of each backup, oldest first.
+/// The retention decision for each backup, oldest first.
 public record RetentionPlan(List<Verdict> verdicts) {
-    /// Longer than from one prune by the clock to the next, so that nothing piles up.
+    /// Longer than the interval between scheduled prunes, so that no backlog builds up.
     private static final Duration AT_ONCE = Duration.ofDays(2);
 
-    /// So that years that pile up all the same are gone in weeks.
+    /// Clears even a backlog of years within weeks.
     private static final int AT_ONCE_PERCENT = 10;
 
     public RetentionPlan {
         verdicts = List.copyOf(verdicts);
     }
 
-    /// @param reason in a few words, for the one who reads the plan
+    /// The decision for one backup.
+    ///
+    /// @param reason a short explanation for the operator
     public record Verdict(RetentionCandidate backup, boolean kept, String reason) {}
 
     public List<Verdict> kept() {
@@ -28,15 +30,15 @@ public record RetentionPlan(List<Verdict> verdicts) {
         return verdicts.stream().filter(verdict -> !verdict.kept()).toList();
     }
 
-    /// Whether so much goes at once that a person should look twice.
+    /// Returns true if the plan is large enough to need an operator's confirmation.
     public boolean removesMoreThanHalf() {
         return removed().size() * 2 > verdicts.size();
     }
 
-    /// Where nobody looks twice, so much goes little by little, the oldest first: if a rule is
-    /// wrong, there is time to notice.
+    /// Limits a large unattended prune to the oldest backups, which leaves time to notice a wrong
+    /// policy.
     ///
-    /// @return from when on backups wait for another time; empty when none does
+    /// @return the time from which backups are left for a later run; empty if none are
     public Optional<Instant> waitingFrom() {
         if (!removesMoreThanHalf()) {
             return Optional.empty();
@@ -49,14 +51,17 @@ public record RetentionPlan(List<Verdict> verdicts) {
                 .findFirst();
     }
 
-    /// The same, but what was taken from a moment on stays for now.
+    /// Returns a copy that retains all backups taken at or after the given time.
     public RetentionPlan upTo(Instant moment) {
         return new RetentionPlan(
                 verdicts.stream()
                         .map(verdict ->
                                 verdict.kept() || verdict.backup().id().takenAt().isBefore(moment)
                                         ? verdict
-                                        : new Verdict(verdict.backup(), true, "goes another time"))
+                                        : new Verdict(
+                                                verdict.backup(),
+                                                true,
+                                                "expired, left for a later run"))
                         .toList());
     }
 }

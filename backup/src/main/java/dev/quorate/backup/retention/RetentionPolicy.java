@@ -1,5 +1,6 @@
 package dev.quorate.backup.retention;
 
+import dev.quorate.Text;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.retention.RetentionCandidate.Standing;
 import dev.quorate.backup.retention.RetentionPlan.Verdict;
@@ -19,21 +20,21 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/// Which backups stay. Age alone never removes one: the newest verified one of each lineage stays,
-/// and so do the newest `keep` verified ones, whatever the clock says.
+/// Decides which backups to retain. Age alone never removes a backup: the newest verified backup of
+/// each lineage and the newest `keep` verified backups are always retained.
 ///
-/// @param keep how many of the newest verified ones stay at least, over all lineages; 1 or more
-/// @param window younger ones stay whatever their number, and so does the one with which it begins:
-///   changes that were archived since are brought back with it
-/// @param daily of so many days the newest verified one stays
-/// @param weekly of so many weeks the newest verified one stays; weeks begin on Monday, UTC
+/// @param keep the minimum number of newest verified backups, across all lineages; at least 1
+/// @param window the recovery window; all backups within it are retained, as is the base snapshot
+///   that archived changes at its start are replayed onto
+/// @param daily the number of days to retain the newest verified backup of each day
+/// @param weekly the same for weeks, which start on Monday in UTC
 public record RetentionPolicy(int keep, Duration window, int daily, int weekly) {
     private static final Duration DAY = Duration.ofDays(1);
 
     private static final Comparator<RetentionCandidate> BY_TIME =
             Comparator.comparing(RetentionCandidate::id).thenComparing(RetentionCandidate::lineage);
 
-    /// Within a lineage revisions only grow; a clock may jump.
+    /// Revisions only increase within a lineage, whereas a clock can jump.
     private static final Comparator<RetentionCandidate> BY_REVISION =
             Comparator.comparingLong((RetentionCandidate candidate) -> candidate.id().revision())
                     .thenComparing(RetentionCandidate::id);
@@ -41,7 +42,7 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
     public RetentionPolicy {
         if (keep < 1 || window.isNegative() || daily < 0 || weekly < 0) {
             throw new IllegalArgumentException(
-                    "keep %d, window %s, daily %d, weekly %d"
+                    "invalid retention policy: keep %d, window %s, daily %d, weekly %d"
                             .formatted(keep, window, daily, weekly));
         }
     }
@@ -50,7 +51,7 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
         this(keep, window, 0, 0);
     }
 
-    /// @param all every backup of one cluster
+    /// @param all all backups of one cluster
     public RetentionPlan plan(Collection<RetentionCandidate> all, Instant now) {
         var start = windowStart(all, now);
         var chosen = choose(List.copyOf(all), start);
@@ -79,8 +80,9 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
                         .findFirst());
     }
 
-    /// @param all among which it was chosen
-    /// @param before the newest from before the window, by which its length was measured
+    /// @param all the candidates
+    /// @param before the newest backup from before the window, which was used to measure the
+    ///   window's length
     private record Chosen(
             List<RetentionCandidate> all,
             Set<RetentionCandidate> newest,
@@ -89,9 +91,9 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
             Instant windowStart,
             Optional<RetentionCandidate> before) {}
 
-    /// From when on each point is to be brought back. Time does not pass while no backup is taken,
-    /// and no clock that runs ahead makes all of them old at once, whether or not one was taken by
-    /// it.
+    /// Returns the start of the recovery window. Periods without backups do not count toward the
+    /// window, so a clock that jumps ahead cannot expire all backups at once, even if a backup was
+    /// taken with that clock.
     public Instant windowStart(Collection<RetentionCandidate> all, Instant now) {
         var taken =
                 all.stream()
@@ -113,7 +115,8 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
         return from.minus(left);
     }
 
-    /// How much older a backup is than the next: no more than a day, or than lies before it.
+    /// Returns the time between a backup and the next one, capped at the larger of one day and the
+    /// previous interval.
     private static Duration passed(List<Instant> newestFirst, int at) {
         var since = Duration.between(newestFirst.get(at), newestFirst.get(at - 1));
         if (at + 1 == newestFirst.size()) {
@@ -123,10 +126,11 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
         return Collections.min(List.of(since, Collections.max(List.of(DAY, before))));
     }
 
-    /// With which one of a lineage the window begins: the last verified one before the first that
-    /// is younger. One that looks older than what it follows was taken while a clock ran behind.
+    /// Returns the base snapshot of a lineage's window: the last verified backup, by revision,
+    /// before the first one within the window. A later revision with an older timestamp was taken
+    /// while the clock was behind.
     ///
-    /// @return empty when the window is longer than the lineage
+    /// @return empty if the lineage is younger than the window
     public Optional<RetentionCandidate> windowBase(
             LineageId lineage, Collection<RetentionCandidate> all, Instant start, Instant now) {
         return all.stream()
@@ -142,7 +146,8 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
         return taken.isAfter(start) && !taken.isAfter(now);
     }
 
-    /// Whether it, or a verified one that it follows, was taken within the window.
+    /// Returns true if the backup, or a verified backup with a lower revision, was taken within the
+    /// window.
     private static boolean young(
             RetentionCandidate one, List<RetentionCandidate> all, Instant start, Instant now) {
         return within(one, start, now)
@@ -168,16 +173,16 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
         return day(time).with(TemporalAdjusters.previousOrSame(DayOfWeek.MONDAY));
     }
 
-    /// @param ifWhole what would be chosen if none were damaged: one that only could not be read
-    ///   for a while is whole again later, so it stays as long as if it were, and displaces no
-    ///   other
+    /// @param ifWhole the selection if all backups had passed verification. A backup may have been
+    ///   unreadable only temporarily, so it is retained as long as a verified one would be, but
+    ///   supersedes no other backup.
     private Verdict verdict(
             RetentionCandidate candidate, Chosen chosen, Chosen ifWhole, Instant now) {
         var why = reasonToKeep(candidate, chosen, now);
         if (why.isEmpty() && candidate.standing() == Standing.UNVERIFIED) {
             why =
                     reasonToKeep(candidate.ifWhole(), ifWhole, now)
-                            .map(reason -> "damaged, otherwise " + reason);
+                            .map(reason -> "failed verification, but " + reason);
         }
         return why.isPresent()
                 ? new Verdict(candidate, true, why.get())
@@ -192,52 +197,52 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
             return Optional.of("held");
         }
         if (anchor.isEmpty()) {
-            return Optional.of("nothing of this lineage is verified");
+            return Optional.of("its lineage has no verified backup");
         }
         if (anchor.get().equals(candidate)) {
-            return Optional.of("newest verified of its lineage");
+            return Optional.of("newest verified backup of its lineage");
         }
         if (BY_REVISION.compare(candidate, anchor.get()) > 0) {
-            return Optional.of("no newer one of this lineage is verified");
+            return Optional.of("its lineage has no newer verified backup");
         }
         if (frozen(candidate.lineage(), all)) {
-            return Optional.of("frozen: the newest of this lineage is suspect");
+            return Optional.of("pruning suspended: the newest backup of its lineage is suspect");
         }
         if (candidate.verified() && chosen.newest().contains(candidate)) {
-            return Optional.of("one of the newest %d verified".formatted(keep));
+            return Optional.of("among the newest %d verified".formatted(keep));
         }
         if (candidate.id().takenAt().isAfter(now)) {
-            return Optional.of("taken in the future: a clock was wrong");
+            return Optional.of("timestamp is in the future; a clock was wrong");
         }
         if (young(candidate, all, chosen.windowStart(), now)) {
-            return Optional.of("younger than " + days(window));
+            return Optional.of("within the %s window".formatted(days(window)));
         }
         if (chosen.before().equals(Optional.of(candidate))
                 || windowBase(candidate.lineage(), all, chosen.windowStart(), now)
                         .equals(Optional.of(candidate))) {
-            return Optional.of("the last %s begin with it".formatted(days(window)));
+            return Optional.of("base of the %s window".formatted(days(window)));
         }
         if (chosen.daily().contains(candidate)) {
-            return Optional.of("newest of its day, of the last %d days".formatted(daily));
+            return Optional.of("daily backup (last %s)".formatted(Text.count(daily, "day")));
         }
         return chosen.weekly().contains(candidate)
-                ? Optional.of("newest of its week, of the last %d weeks".formatted(weekly))
+                ? Optional.of("weekly backup (last %s)".formatted(Text.count(weekly, "week")))
                 : Optional.empty();
     }
 
     private String reasonToRemove(RetentionCandidate candidate) {
         var why =
                 switch (candidate.standing()) {
-                    case VERIFIED -> "not one of " + kept();
+                    case VERIFIED -> "not among " + kept();
                     case SUSPECT -> "suspect";
-                    case UNVERIFIED -> "damaged";
+                    case UNVERIFIED -> "failed verification";
                 };
         return why + ", older than " + days(window);
     }
 
     private String kept() {
         var kept = "the newest %d".formatted(keep);
-        return daily + weekly == 0 ? kept : kept + ", nor the newest of a day or week that is kept";
+        return daily + weekly == 0 ? kept : kept + ", not a retained daily or weekly backup";
     }
 
     private static Optional<RetentionCandidate> anchor(

@@ -12,18 +12,20 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/// What is to become of the segments of a log: those before the snapshot with which the window
-/// begins serve no point in it.
+/// The retention decision for archive segments. Segments before the recovery window's base snapshot
+/// are not needed to restore any point in the window.
 ///
-/// @param lineages in their order
+/// @param lineages sorted by lineage ID
 public record SegmentRetentionPlan(List<OfLineage> lineages) {
     public SegmentRetentionPlan {
         lineages = List.copyOf(lineages);
     }
 
-    /// @param base with which the window begins; empty when all is kept
-    /// @param removed segments that end at its revision or before, oldest first
-    /// @param reason in a few words, for the one who reads the plan
+    /// The decision for one lineage.
+    ///
+    /// @param base the window's base snapshot; empty if all segments are retained
+    /// @param removed segments that end at or before the base's revision, oldest first
+    /// @param reason a short explanation for the operator
     public record OfLineage(
             LineageId lineage,
             Optional<BackupId> base,
@@ -43,8 +45,8 @@ public record SegmentRetentionPlan(List<OfLineage> lineages) {
         return lineages.stream().flatMap(lineage -> lineage.removed().stream()).toList();
     }
 
-    /// @param all every backup of the cluster
-    /// @param start of the window
+    /// @param all all backups of the cluster
+    /// @param start the start of the recovery window
     public static SegmentRetentionPlan of(
             RetentionPolicy policy,
             Collection<RetentionCandidate> all,
@@ -86,7 +88,7 @@ public record SegmentRetentionPlan(List<OfLineage> lineages) {
             if (received.isBefore(start) && entry.last() <= id.revision()) {
                 removed.add(entry);
             } else if (!received.isBefore(start) && !received.isAfter(now)) {
-                // What follows is younger still, though its clock may have run behind.
+                // Later segments are newer, even if a slow clock gave them older timestamps.
                 break;
             }
         }
@@ -95,6 +97,6 @@ public record SegmentRetentionPlan(List<OfLineage> lineages) {
                 Optional.of(id),
                 segments.size() - removed.size(),
                 removed,
-                "the window begins with %s, revision %d".formatted(id, id.revision()));
+                "the window starts at snapshot %s (revision %d)".formatted(id, id.revision()));
     }
 }

@@ -10,20 +10,20 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.Optional;
 
-/// What is done when a schedule is due.
+/// The work that runs when a schedule is due.
 @FunctionalInterface
 public interface Job {
-    /// Does it once. [Task#begin] comes before the first effect.
+    /// Runs the job once. It must call [Task#begin] before its first side effect.
     ///
-    /// @throws OperatorException when it did not work; when nobody serves, the cluster has no
-    ///   quorum or is held, it is done once that is over
+    /// @throws OperatorException if the job failed, or must be deferred because the cluster is
+    ///   unreachable, has no quorum or is locked
     Outcome run(Task task) throws IOException, InterruptedException;
 
-    /// What came of it.
+    /// The outcome of a job that ran to completion.
     ///
-    /// @param well whether nobody needs to know
-    /// @param note what was done, or what was found, in a sentence
-    /// @param remedy what a person can type; empty when there is nothing to type
+    /// @param well true if it succeeded, false if it ended with a warning
+    /// @param note a sentence that says what was done or found
+    /// @param remedy a suggested command; may be empty
     record Outcome(boolean well, String note, String remedy) {
         public static Outcome well(String note) {
             return new Outcome(true, note, "");
@@ -34,33 +34,34 @@ public interface Job {
         }
     }
 
-    /// @param hold of the role of its kind, to be checked before each effect
-    /// @param interruptedAt when an earlier attempt had its effects begun that then was cut off:
-    ///   what it had finished needs not to be done again
+    /// The context of one run.
+    ///
+    /// @param hold the lock for the job type's role; check it before each side effect
+    /// @param interruptedAt the start time of an earlier, interrupted attempt, whose completed work
+    ///   need not be repeated
     record Task(
             Cluster cluster,
             JobType kind,
             HeldLock hold,
             Optional<Instant> interruptedAt,
             Begin begin) {
-        /// For work of many small parts, before each of them: a command need not wait for the rest.
+        /// Yields to a waiting command. Long jobs call this before each small unit of work.
         ///
-        /// @throws OperatorException when another process has taken over, or a command asks for the
-        ///   cluster
+        /// @throws OperatorException if the lock was lost, or a command is waiting for it
         public void checkAndGiveWay() throws IOException {
             hold.check();
             if (cluster.state().locks().claimant(kind.role()).isPresent()) {
                 throw new OperatorException(
                         Failure.BUSY,
                         ErrorCode.PREEMPTED,
-                        "a command asked for the cluster; the rest is done after it",
-                        "What was done before stays.",
+                        "yielded the cluster lock to a command; the job resumes afterwards",
+                        "The work completed so far is kept.",
                         "");
             }
         }
     }
 
-    /// Makes durable that effects follow.
+    /// Durably records that the run is about to have side effects.
     @FunctionalInterface
     interface Begin {
         void begin() throws IOException;

@@ -1,25 +1,31 @@
 package dev.quorate.backup.schedule;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+
 import java.time.Instant;
 
-/// One run of a schedule, as it is remembered.
+/// The stored record of one run of a schedule.
 ///
-/// @param kind as [JobType#text]
-/// @param reason as [ScheduleDecision.Reason#text]
-/// @param result `done`, `found`, `failed` or `put off`
-/// @param note what was done or what was wrong
-/// @param remedy what a person can type; empty when there is nothing to type
-/// @param person who had it done
+/// @param kind a [JobType#text]
+/// @param reason a [ScheduleDecision.Reason#text]
+/// @param result [#SUCCEEDED], [#WARNING], [#FAILED] or [#DEFERRED]
+/// @param note a description of the work or the problem
+/// @param remedy a suggested command; may be empty
+/// @param person the user who started the run
 public record JobRun(
         int format,
         String kind,
         Instant slot,
         String reason,
-        Instant begunAt,
+        @JsonProperty("startedAt") Instant begunAt,
         Instant endedAt,
         String result,
-        String note,
+        @JsonProperty("message") String note,
         String remedy,
-        String person) {
+        @JsonProperty("user") String person) {
     public static final int FORMAT = 1;
+    public static final String SUCCEEDED = "succeeded";
+    public static final String WARNING = "warning";
+    public static final String FAILED = "failed";
+    public static final String DEFERRED = "deferred";
 }

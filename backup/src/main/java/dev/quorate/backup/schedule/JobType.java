@@ -7,18 +7,17 @@ import dev.quorate.manager.spec.cron.CronSchedule;
 import dev.quorate.manager.state.LockManager.Role;
 
 import java.time.ZoneId;
-import java.util.Locale;
 import java.util.Optional;
 
-/// What can be done by the clock.
+/// The types of scheduled job.
 public enum JobType {
-    SNAPSHOT("a snapshot is taken") {
+    SNAPSHOT("snapshot", "take a snapshot") {
         @Override
         public Optional<CronSchedule> timetable(ClusterSpec spec) {
             return spec.backup().snapshots();
         }
     },
-    RETENTION("what the rules of retention no longer need is removed") {
+    RETENTION("retention", "prune expired backups") {
         @Override
         public Optional<CronSchedule> timetable(ClusterSpec spec) {
             var grows =
@@ -26,33 +25,35 @@ public enum JobType {
             return grows ? Optional.of(DAILY) : Optional.empty();
         }
     },
-    VERIFICATION("a share of what is stored is looked at again") {
+    VERIFICATION("verification", "verify a share of the stored backups") {
         @Override
         public Optional<CronSchedule> timetable(ClusterSpec spec) {
             return spec.backup().verification().map(VerificationSettings::timetable);
         }
     },
-    DRILL("a restore is tried out in a scratch cluster") {
+    DRILL("drill", "test a restore in a temporary cluster") {
         @Override
         public Optional<CronSchedule> timetable(ClusterSpec spec) {
             return spec.drills();
         }
     };
 
-    /// Away from the full hours, at which snapshots are mostly due.
+    /// Avoids the top of the hour, when most snapshots run.
     private static final CronSchedule DAILY =
             new CronSchedule(Cron.parse("15 5 * * *"), ZoneId.of("UTC"));
 
+    private final String text;
     private final String meaning;
 
-    JobType(String meaning) {
+    JobType(String text, String meaning) {
+        this.text = text;
         this.meaning = meaning;
     }
 
-    /// When it is due for a cluster; empty when never.
+    /// Returns the cluster's schedule for this job, or empty if it has none.
     public abstract Optional<CronSchedule> timetable(ClusterSpec spec);
 
-    /// What its work holds of the cluster.
+    /// Returns the role of the lock that the job takes.
     public Role role() {
         return switch (this) {
             case SNAPSHOT, RETENTION -> Role.BACKUP;
@@ -60,12 +61,12 @@ public enum JobType {
         };
     }
 
-    /// As it is typed, shown and stored.
+    /// Returns the name used in commands, output and stored records.
     public String text() {
-        return name().toLowerCase(Locale.ROOT);
+        return text;
     }
 
-    /// What happens, in a few words.
+    /// Returns a short description of the job.
     public String meaning() {
         return meaning;
     }

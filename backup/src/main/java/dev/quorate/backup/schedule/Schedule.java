@@ -13,30 +13,29 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// When something is to be done for a cluster, and what came of it: all that is needed to say what
-/// is due at a moment. Asking changes nothing, so it can be asked for any moment.
+/// A job's schedule and state, from which it computes what is due at any time without side effects.
 ///
-/// However many slots went by unused, the last of them alone is made up for.
+/// If several slots were missed, only the last one is caught up.
 ///
-/// @param createdAt of the cluster: nothing was due before
+/// @param createdAt the cluster's creation time; nothing was due before it
 public record Schedule(
         JobType kind,
         CronSchedule timetable,
         Instant createdAt,
         ScheduleStatus standing,
         SchedulePause order) {
-    /// How long a put-off run waits until somebody looks whether it can be done.
+    /// The interval at which a deferred run is retried.
     public static final Duration LOOK_AGAIN = Duration.ofSeconds(10);
 
     private static final Duration RETRY_FIRST = Duration.ofMinutes(1);
     private static final Duration RETRY_MAX = Duration.ofMinutes(30);
     private static final int DOUBLINGS_MAX = 5;
 
-    /// What began so long after its time is told to be made up.
+    /// A run that starts more than this long after its slot is reported as a catch-up run.
     private static final Duration LATE = Duration.ofMinutes(1);
 
-    /// A clock that is put right goes back by less; one that had been wrong altogether by more, and
-    /// what was done by it must not keep the schedule silent.
+    /// The largest expected clock correction. Timestamps further in the future came from a wrong
+    /// clock and are ignored, so that they cannot block the schedule.
     private static final Duration CLOCK_BACK_MAX = Duration.ofHours(1);
 
     public ScheduleDecision at(Instant now) {
@@ -62,16 +61,16 @@ public record Schedule(
         return new Now(slot.get(), reason(slot.get(), now));
     }
 
-    /// The next slot after a moment, whatever is made up before; empty while it is paused.
+    /// Returns the next slot, ignoring catch-up runs, or empty while paused.
     public Optional<Instant> nextAfter(Instant now) {
         return order.pause().isPresent() ? Optional.empty() : timetable.nextAfter(now);
     }
 
-    /// Up to here everything is done or not asked for.
+    /// Returns the time up to which all slots are completed or not required.
     private Instant base(Instant now) {
         return Stream.of(Optional.of(createdAt), order.resumedAt(), standing.settled())
                 .flatMap(Optional::stream)
-                .filter(moment -> !moment.isAfter(now.plus(CLOCK_BACK_MAX)))
+                .filter(time -> !time.isAfter(now.plus(CLOCK_BACK_MAX)))
                 .max(Comparator.naturalOrder())
                 .orElse(now.minus(CLOCK_BACK_MAX));
     }
@@ -87,9 +86,10 @@ public record Schedule(
         return after(problem.get().at(), backOff(standing.failures()), now);
     }
 
-    /// By a clock that may have gone back meanwhile: a pause from `now` on would never be over.
-    private static Instant after(Instant moment, Duration pause, Instant now) {
-        return moment.isAfter(now) ? now : moment.plus(pause);
+    /// Returns the end of a delay. If the clock has moved back to before its start, the delay is
+    /// over: restarting it from `now` on each call would never end.
+    private static Instant after(Instant time, Duration pause, Instant now) {
+        return time.isAfter(now) ? now : time.plus(pause);
     }
 
     private static Duration backOff(int failures) {

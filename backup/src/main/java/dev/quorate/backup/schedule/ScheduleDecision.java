@@ -1,40 +1,46 @@
 package dev.quorate.backup.schedule;
 
 import java.time.Instant;
-import java.util.Locale;
 
-/// What a schedule says at a moment.
+/// The next action for a schedule at a given time.
 public sealed interface ScheduleDecision {
-    /// Now.
+    /// The job is due now.
     ///
-    /// @param slot for which it is done; earlier ones that were missed are done with it
+    /// @param slot the slot to run for; the run also covers earlier missed slots
     record Now(Instant slot, Reason reason) implements ScheduleDecision {}
 
-    /// Not before a moment, if nothing changes.
+    /// The job is not due before the given time.
     record Later(Instant at) implements ScheduleDecision {}
 
-    /// Not until somebody resumes it.
+    /// The schedule is paused.
     record Paused() implements ScheduleDecision {}
 
-    /// Its timetable has come to its end.
+    /// The cron expression has no more matches.
     record Never() implements ScheduleDecision {}
 
-    /// Why it is done now.
+    /// The reason for a run.
     enum Reason {
         ON_TIME,
-        /// Its time went by while nobody was there to do it.
+        /// The slot was missed, for example because no daemon was running.
         MADE_UP,
-        /// It was begun, and who did it is gone.
+        /// An earlier attempt started, but its process exited.
         INTERRUPTED,
-        /// What kept it from being done may be over.
+        /// An earlier attempt was deferred.
         PUT_OFF,
         RETRY,
-        /// A person asked for it.
+        /// An operator started the run.
         ASKED;
 
-        /// As it is shown and stored.
+        /// Returns the value used in output and stored records.
         public String text() {
-            return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+            return switch (this) {
+                case ON_TIME -> "scheduled";
+                case MADE_UP -> "catch-up";
+                case INTERRUPTED -> "interrupted";
+                case PUT_OFF -> "deferred";
+                case RETRY -> "retry";
+                case ASKED -> "manual";
+            };
         }
     }
 }

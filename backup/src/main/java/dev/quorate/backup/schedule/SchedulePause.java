@@ -1,16 +1,18 @@
 package dev.quorate.backup.schedule;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+
 import java.time.Instant;
 import java.util.Optional;
 
-/// What persons have told a schedule.
+/// The pause state of a schedule, as set by operators.
 ///
-/// @param pause while it lasts, the schedule does nothing
-/// @param resumedAt when the last pause ended: what was due before is not made up
+/// @param pause the current pause, if any
+/// @param resumedAt the end of the last pause; earlier slots are not caught up
 public record SchedulePause(Optional<Pause> pause, Optional<Instant> resumedAt) {
     public static final SchedulePause NONE = new SchedulePause(Optional.empty(), Optional.empty());
 
-    public record Pause(String person, String reason, Instant since) {}
+    public record Pause(@JsonProperty("user") String person, String reason, Instant since) {}
 
     public SchedulePause paused(Pause by) {
         return new SchedulePause(Optional.of(by), resumedAt);

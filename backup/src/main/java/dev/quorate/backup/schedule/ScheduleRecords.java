@@ -14,14 +14,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// What the manager keeps about the schedules of one cluster, in `records/`: each schedule's
-/// standing, which only the holder of its role writes; what persons told them; and all runs, of
-/// which the older half goes at a size.
+/// Stores a cluster's schedule state in `records/`: the status of each schedule, the pauses, and a
+/// size-limited log of runs. Only the holder of a job's lock writes its status.
 public record ScheduleRecords(FileClusterState home) {
 
-    record Orders(int format, Map<String, SchedulePause> orders) {}
+    record Pauses(int format, Map<String, SchedulePause> pauses) {}
 
-    /// The schedules that a specification asks for.
+    /// Returns the schedules that the spec enables.
     public List<Schedule> schedules(ClusterSpec spec) throws IOException {
         var schedules = new ArrayList<Schedule>();
         for (var kind : JobType.values()) {
@@ -44,37 +43,35 @@ public record ScheduleRecords(FileClusterState home) {
     }
 
     ScheduleStatus standing(JobType kind) throws IOException {
-        return read(standingFile(kind), ScheduleStatus.class).orElse(ScheduleStatus.NEW);
+        return read(statusFile(kind), ScheduleStatus.class).orElse(ScheduleStatus.NEW);
     }
 
     void write(JobType kind, ScheduleStatus standing) throws IOException {
-        new RecordFile<>(standingFile(kind), ScheduleStatus.class)
-                .createDirectory()
-                .write(standing);
+        new RecordFile<>(statusFile(kind), ScheduleStatus.class).createDirectory().write(standing);
     }
 
     SchedulePause order(JobType kind) throws IOException {
-        return orders().getOrDefault(kind.text(), SchedulePause.NONE);
+        return pauses().getOrDefault(kind.text(), SchedulePause.NONE);
     }
 
-    /// Tells a schedule something. By one person at a time.
+    /// Stores a schedule's pause state. Callers must not write concurrently.
     public void write(JobType kind, SchedulePause order) throws IOException {
-        var orders = new TreeMap<>(orders());
-        orders.put(kind.text(), order);
-        new RecordFile<>(ordersFile(), Orders.class).createDirectory().write(new Orders(1, orders));
+        var pauses = new TreeMap<>(pauses());
+        pauses.put(kind.text(), order);
+        new RecordFile<>(pausesFile(), Pauses.class).createDirectory().write(new Pauses(1, pauses));
     }
 
-    private Map<String, SchedulePause> orders() throws IOException {
-        return read(ordersFile(), Orders.class).map(Orders::orders).orElse(Map.of());
+    private Map<String, SchedulePause> pauses() throws IOException {
+        return read(pausesFile(), Pauses.class).map(Pauses::pauses).orElse(Map.of());
     }
 
-    /// Changes whenever one of the files does that decide what is due.
+    /// Returns stamps that change whenever a file that affects scheduling changes.
     public List<FileStamp> stamp() throws IOException {
         var stamps = new ArrayList<>(home.stamp());
         for (var kind : JobType.values()) {
-            stamps.add(FileStamp.of(standingFile(kind)));
+            stamps.add(FileStamp.of(statusFile(kind)));
         }
-        stamps.add(FileStamp.of(ordersFile()));
+        stamps.add(FileStamp.of(pausesFile()));
         return stamps;
     }
 
@@ -84,7 +81,7 @@ public record ScheduleRecords(FileClusterState home) {
         }
     }
 
-    /// Oldest first. A torn line is left out.
+    /// Returns the runs, oldest first, skipping torn lines.
     public List<JobRun> runs() throws IOException {
         return runLog().read();
     }
@@ -93,12 +90,12 @@ public record ScheduleRecords(FileClusterState home) {
         return new RecordFile<>(file, type).read("rm %s  # resets the schedule".formatted(file));
     }
 
-    private Path standingFile(JobType kind) {
+    private Path statusFile(JobType kind) {
         return records().resolve("schedule-" + kind.text() + ".json");
     }
 
-    private Path ordersFile() {
-        return records().resolve("schedule-orders.json");
+    private Path pausesFile() {
+        return records().resolve("schedule-pauses.json");
     }
 
     private RecordLog<JobRun> runLog() {

@@ -17,13 +17,12 @@ import java.time.InstantSource;
 import java.util.Optional;
 import java.util.Set;
 
-/// Has a schedule's work done, by one at a time: whoever has the role of its kind looks at the
-/// records again before it begins, so what another one has done is not done twice, and one that was
-/// overtaken writes nothing more.
+/// Runs a scheduled job under its lock. The runner rereads the records after taking the lock, so a
+/// slot never runs twice, and writes nothing after losing the lock.
 public final class ScheduleRunner {
 
-    /// They pass without anybody touching the schedule.
-    private static final Set<ErrorCode> PASSING =
+    /// Transient errors, which defer the run instead of failing it.
+    private static final Set<ErrorCode> TRANSIENT =
             Set.of(
                     ErrorCode.NO_QUORUM,
                     ErrorCode.CLUSTER_UNREACHABLE,
@@ -38,7 +37,7 @@ public final class ScheduleRunner {
     private final String person;
     private final InstantSource clock;
 
-    /// @param person for whom it is done, as others see it who find the cluster held
+    /// @param person the user shown to others who find the cluster locked
     public ScheduleRunner(
             Cluster cluster, JobType kind, Job work, String person, InstantSource clock) {
         this.cluster = cluster;
@@ -49,37 +48,37 @@ public final class ScheduleRunner {
         this.clock = clock;
     }
 
-    /// Does what is due now, if anything is.
+    /// Runs the job if it is due.
     ///
-    /// @return what came of it; empty when nothing was due
-    /// @throws OperatorException when another process has taken over
+    /// @return the run, or empty if nothing was due or the cluster is locked
+    /// @throws OperatorException if another process took over the lock
     public Optional<JobRun> runIfDue() throws IOException, InterruptedException {
         if (due().isEmpty()) {
             return Optional.empty();
         }
-        try (var hold = cluster.state().locks().takeYielding(kind.role(), what(), person)) {
+        try (var hold = cluster.state().locks().takeYielding(kind.role(), description(), person)) {
             var due = due();
             return due.isEmpty() ? Optional.empty() : Optional.of(run(hold, due.get()));
         } catch (OperatorException busy) {
             if (busy.failure() != Failure.BUSY || busy.code() == ErrorCode.LOCK_LOST) {
                 throw busy;
             }
-            // Not written down: the records are the holder's to write.
+            // Record nothing: only the lock holder may write the records.
             return Optional.empty();
         }
     }
 
-    /// Does it now because a person asks.
+    /// Runs the job now, at an operator's request.
     ///
-    /// @param patience with another command
-    /// @throws OperatorException when another one holds the cluster, or it did not work
+    /// @param patience the time to wait for the lock
+    /// @throws OperatorException if the cluster is locked or the job failed
     public JobRun runNow(Duration patience) throws IOException, InterruptedException {
-        try (var hold = cluster.lock(kind.role(), what(), person, patience)) {
+        try (var hold = cluster.lock(kind.role(), description(), person, patience)) {
             return run(hold, new Now(clock.instant(), Reason.ASKED));
         }
     }
 
-    private String what() {
+    private String description() {
         return "the scheduled %s of %s".formatted(kind.text(), cluster.name());
     }
 
@@ -105,7 +104,7 @@ public final class ScheduleRunner {
                             hold.check();
                             records.write(kind, before.begun(slot, interrupted.orElse(started)));
                         });
-        var asked = due.reason() == Reason.ASKED;
+        var manual = due.reason() == Reason.ASKED;
         try {
             var outcome = work.run(task);
             return end(hold, due, started, ended(before, slot, started, outcome), outcome);
@@ -114,20 +113,20 @@ public final class ScheduleRunner {
                 throw problem;
             }
             var run = end(hold, due, started, before, problem);
-            if (asked) {
+            if (manual) {
                 throw problem;
             }
             return run;
         } catch (IOException problem) {
             var run = end(hold, due, started, before, failed(problem));
-            if (asked) {
+            if (manual) {
                 throw problem;
             }
             return run;
-        } catch (RuntimeException unforeseen) {
-            // Persons are told that it does not work; why is for those who read its trace.
-            end(hold, due, started, before, failed(unforeseen));
-            throw unforeseen;
+        } catch (RuntimeException unexpected) {
+            // Record the failure for operators, and rethrow it so that the stack trace is logged.
+            end(hold, due, started, before, failed(unexpected));
+            throw unexpected;
         }
     }
 
@@ -144,7 +143,7 @@ public final class ScheduleRunner {
                 Failure.FAILED,
                 ErrorCode.FAILED,
                 String.valueOf(problem.getMessage()),
-                "What was stored before is as it was.",
+                "Existing backups were not changed.",
                 "",
                 problem);
     }
@@ -152,7 +151,7 @@ public final class ScheduleRunner {
     private JobRun end(
             HeldLock hold, Now due, Instant started, ScheduleStatus after, Outcome outcome)
             throws IOException {
-        var result = outcome.well() ? "done" : "found";
+        var result = outcome.well() ? JobRun.SUCCEEDED : JobRun.WARNING;
         return write(
                 hold, after, entry(due, started, result, outcome.note(), outcome.remedy()), true);
     }
@@ -165,16 +164,16 @@ public final class ScheduleRunner {
             OperatorException problem)
             throws IOException {
         var now = clock.instant();
-        if (PASSING.contains(problem.code()) && due.reason() != Reason.ASKED) {
-            var run = entry(due, started, "put off", problem.problem(), problem.remedy());
-            // Said once, when it begins.
+        if (TRANSIENT.contains(problem.code()) && due.reason() != Reason.ASKED) {
+            var run = entry(due, started, JobRun.DEFERRED, problem.problem(), problem.remedy());
+            // Log only the first deferral in a row.
             return write(
                     hold, before.putOff(now, problem.problem()), run, before.putOffAt().isEmpty());
         }
         return write(
                 hold,
                 before.failed(due.slot(), now, problem.problem(), problem.remedy()),
-                entry(due, started, "failed", problem.problem(), problem.remedy()),
+                entry(due, started, JobRun.FAILED, problem.problem(), problem.remedy()),
                 true);
     }
 
@@ -192,10 +191,10 @@ public final class ScheduleRunner {
                 person);
     }
 
-    private JobRun write(HeldLock hold, ScheduleStatus standing, JobRun run, boolean remembered)
+    private JobRun write(HeldLock hold, ScheduleStatus standing, JobRun run, boolean logRun)
             throws IOException {
         hold.check();
-        if (remembered) {
+        if (logRun) {
             records.append(run);
         }
         records.write(kind, standing);

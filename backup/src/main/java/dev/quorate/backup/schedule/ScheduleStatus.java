@@ -1,30 +1,31 @@
 package dev.quorate.backup.schedule;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// What has come of a schedule so far. It outlives the process that has it done.
+/// The persistent status of a schedule.
 ///
-/// @param settled the last slot for which there is nothing more to do; all before it are settled
-///   with it
-/// @param attempt that was begun and has not ended; whoever began it may be gone
-/// @param failures attempts in a row that failed
-/// @param troubles all attempts so far that failed, or found what a person should know
-/// @param waitingFor what it is put off for; empty when it is not
-/// @param putOffAt when that was last looked at
-/// @param good the last attempt that went well
-/// @param problem of the last attempt; empty when that went well
+/// @param settled the last completed slot; all earlier slots count as completed too
+/// @param attempt the attempt in progress, whose process may have exited
+/// @param failures the number of consecutive failed attempts
+/// @param troubles the total number of attempts that failed or ended with a warning
+/// @param waitingFor the reason for the current deferral; empty if there is none
+/// @param putOffAt the time of the latest deferral
+/// @param good the last successful attempt
+/// @param problem the problem of the last attempt; empty if it succeeded
 public record ScheduleStatus(
         int format,
-        Optional<Instant> settled,
+        @JsonProperty("completedSlot") Optional<Instant> settled,
         Optional<Attempt> attempt,
         int failures,
-        Long troubles,
+        @JsonProperty("totalProblems") long troubles,
         String waitingFor,
-        Optional<Instant> putOffAt,
-        Optional<Success> good,
+        @JsonProperty("deferredAt") Optional<Instant> putOffAt,
+        @JsonProperty("lastSuccess") Optional<Success> good,
         Optional<Problem> problem) {
     public static final int FORMAT = 1;
 
@@ -40,18 +41,23 @@ public record ScheduleStatus(
                     Optional.empty(),
                     Optional.empty());
 
-    public ScheduleStatus {
-        // An older program wrote none.
-        troubles = troubles == null ? 0L : troubles;
-    }
+    /// An attempt in progress.
+    ///
+    /// @param begunAt the time of its first side effect
+    public record Attempt(Instant slot, @JsonProperty("startedAt") Instant begunAt) {}
 
-    /// @param begunAt when its effects began
-    public record Attempt(Instant slot, Instant begunAt) {}
+    /// A successful attempt.
+    ///
+    /// @param note a short description of the work
+    public record Success(
+            Instant slot,
+            @JsonProperty("startedAt") Instant begunAt,
+            Instant endedAt,
+            @JsonProperty("message") String note) {}
 
-    /// @param note what was done, in a few words
-    public record Success(Instant slot, Instant begunAt, Instant endedAt, String note) {}
-
-    /// @param remedy what a person can type; empty when there is nothing to type
+    /// A failure or warning.
+    ///
+    /// @param remedy a suggested command; may be empty
     public record Problem(Instant slot, Instant at, String text, String remedy) {}
 
     public ScheduleStatus begun(Instant slot, Instant now) {
@@ -67,7 +73,7 @@ public record ScheduleStatus(
                 problem);
     }
 
-    /// It went well, and nothing is left to do for the slot.
+    /// Records a success, which completes the slot.
     public ScheduleStatus done(Instant slot, Instant begunAt, Instant now, String note) {
         return new ScheduleStatus(
                 format,
@@ -81,8 +87,7 @@ public record ScheduleStatus(
                 Optional.empty());
     }
 
-    /// It was done, and found something that a person should know. Doing it again would change
-    /// nothing.
+    /// Records a warning. The slot is completed, because a retry would not help.
     public ScheduleStatus found(Instant slot, Instant now, String text, String remedy) {
         return new ScheduleStatus(
                 format,
@@ -96,7 +101,7 @@ public record ScheduleStatus(
                 Optional.of(new Problem(slot, now, text, remedy)));
     }
 
-    /// It did not work, and is to be tried again.
+    /// Records a failure. The slot will be retried.
     public ScheduleStatus failed(Instant slot, Instant now, String text, String remedy) {
         return new ScheduleStatus(
                 format,
@@ -110,7 +115,7 @@ public record ScheduleStatus(
                 Optional.of(new Problem(slot, now, text, remedy)));
     }
 
-    /// It cannot be done at the moment, for a reason that passes by itself.
+    /// Records a deferral for a transient reason.
     public ScheduleStatus putOff(Instant now, String reason) {
         return new ScheduleStatus(
                 format,
@@ -124,7 +129,7 @@ public record ScheduleStatus(
                 problem);
     }
 
-    /// When it was last begun or, if that is over, ended.
+    /// Returns the start of the attempt in progress, or the end of the last one.
     public Optional<Instant> lastTried() {
         return Stream.of(
                         attempt.map(Attempt::begunAt),

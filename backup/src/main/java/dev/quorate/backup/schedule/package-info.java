@@ -1,4 +1,4 @@
-/// What is due by the clock, what came of it, and how it is carried out one at a time.
+/// Decides when scheduled jobs are due, runs them under a lock, and records the results.
 @NullMarked
 package dev.quorate.backup.schedule;
 

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Random;
 
 class SealTest {
-    /// Two pairs made by age-keygen.
+    /// Two key pairs from age-keygen.
     static final String ANNE = "age1zvkyg2lqzraa2lnjvqej32nkuu0ues2s82hzrye869xeexvn73equnujwj";
 
     static final String ANNE_IDENTITY =
@@ -37,21 +37,21 @@ class SealTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, CHUNK_BYTES - 1, CHUNK_BYTES, CHUNK_BYTES + 1, 3 * CHUNK_BYTES})
-    void eachRecipientOpensWhatWasSealedForAll(int size) throws Exception {
+    void everyRecipientCanDecrypt(int size) throws Exception {
         var plain = plain(size);
-        var sealed = seal(plain, ANNE, BEN);
+        var encrypted = seal(plain, ANNE, BEN);
 
-        assertThat(open(sealed, ANNE_IDENTITY)).isEqualTo(plain);
-        assertThat(open(sealed, BEN_IDENTITY)).isEqualTo(plain);
-        assertThat(open(sealed, "# both\n\n" + BEN_IDENTITY + "\n" + ANNE_IDENTITY))
+        assertThat(open(encrypted, ANNE_IDENTITY)).isEqualTo(plain);
+        assertThat(open(encrypted, BEN_IDENTITY)).isEqualTo(plain);
+        assertThat(open(encrypted, "# both\n\n" + BEN_IDENTITY + "\n" + ANNE_IDENTITY))
                 .isEqualTo(plain);
     }
 
     @Test
-    void othersDoNotOpenItAndAreToldSo() throws Exception {
-        var sealed = seal(plain(100), ANNE);
+    void reportsWrongIdentity() throws Exception {
+        var encrypted = seal(plain(100), ANNE);
 
-        assertThatThrownBy(() -> open(sealed, BEN_IDENTITY))
+        assertThatThrownBy(() -> open(encrypted, BEN_IDENTITY))
                 .isInstanceOfSatisfying(
                         DecryptionException.class,
                         closed ->
@@ -60,24 +60,24 @@ class SealTest {
     }
 
     @Test
-    void noFlippedBitAndNoCutPassesUnseen() throws Exception {
-        var sealed = seal(plain(2 * CHUNK_BYTES), ANNE);
+    void detectsBitFlipsAndTruncation() throws Exception {
+        var encrypted = seal(plain(2 * CHUNK_BYTES), ANNE);
 
-        for (int at = 0; at < sealed.length; at += at < 500 ? 1 : 997) {
-            var flipped = sealed.clone();
+        for (int at = 0; at < encrypted.length; at += at < 500 ? 1 : 997) {
+            var flipped = encrypted.clone();
             flipped[at] ^= 4;
             var place = at;
             assertThatThrownBy(() -> open(flipped, ANNE_IDENTITY))
-                    .as("bit of byte %d", place)
+                    .as("bit flipped in byte %d", place)
                     .isInstanceOf(DecryptionException.class);
-            assertThatThrownBy(() -> open(Arrays.copyOf(sealed, place), ANNE_IDENTITY))
-                    .as("cut at byte %d", place)
+            assertThatThrownBy(() -> open(Arrays.copyOf(encrypted, place), ANNE_IDENTITY))
+                    .as("truncated at byte %d", place)
                     .isInstanceOf(DecryptionException.class);
         }
     }
 
     @Test
-    void theSinkStaysOpenForWhatComesAfter() throws Exception {
+    void leavesSinkOpen() throws Exception {
         var closed = new boolean[1];
         var sink =
                 new ByteArrayOutputStream() {
@@ -102,7 +102,7 @@ class SealTest {
                 "AGE-SECRET-KEY-1GFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPQ4EGAEY",
                 "-----BEGIN OPENSSH PRIVATE KEY-----"
             })
-    void aFileWithoutIdentitiesIsRefusedWithoutShowingItsContent(String content) throws Exception {
+    void rejectsInvalidIdentityFileWithoutEchoingContent(String content) throws Exception {
         var file = Files.writeString(directory.resolve("identity"), content);
 
         assertThatThrownBy(() -> AgeIdentities.read(file))
@@ -116,7 +116,7 @@ class SealTest {
     }
 
     @Test
-    void aFileThatIsNoTextOrIsMissingIsRefused() throws Exception {
+    void rejectsBinaryOrMissingIdentityFile() throws Exception {
         var binary =
                 Files.write(directory.resolve("binary"), new byte[] {(byte) 0xff, (byte) 0xfe, 0});
 
@@ -127,7 +127,7 @@ class SealTest {
     }
 
     @Test
-    void whatIsNoRecipientIsRefusedBeforeAnythingIsWritten() {
+    void rejectsInvalidRecipientBeforeWriting() {
         var sink = new ByteArrayOutputStream();
 
         assertThatThrownBy(() -> new AgeRecipients(List.of(ANNE, ANNE + "x")).seal(sink))
@@ -137,9 +137,9 @@ class SealTest {
         assertThat(sink.size()).isZero();
     }
 
-    private byte[] open(byte[] sealed, String identities) throws IOException {
+    private byte[] open(byte[] encrypted, String identities) throws IOException {
         var file = Files.writeString(directory.resolve("identities"), identities);
-        try (var opened = AgeIdentities.read(file).open(new ByteArrayInputStream(sealed))) {
+        try (var opened = AgeIdentities.read(file).open(new ByteArrayInputStream(encrypted))) {
             return opened.readAllBytes();
         }
     }
@@ -151,10 +151,10 @@ class SealTest {
     }
 
     private static byte[] seal(byte[] plain, String... recipients) throws IOException {
-        var sealed = new ByteArrayOutputStream();
-        try (var out = new AgeRecipients(List.of(recipients)).seal(sealed)) {
+        var encrypted = new ByteArrayOutputStream();
+        try (var out = new AgeRecipients(List.of(recipients)).seal(encrypted)) {
             out.write(plain);
         }
-        return sealed.toByteArray();
+        return encrypted.toByteArray();
     }
 }

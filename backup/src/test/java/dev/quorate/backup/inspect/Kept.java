@@ -33,7 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// An archive for looks: a store, its key, and changes with real keys and values.
+/// A test archive: a store, its signing key, and changes with real keys and values.
 final class Kept {
     static final LineageId LINEAGE = new LineageId("00000000000000aa-test1");
     static final Instant NOON = Instant.parse("2026-05-01T12:00:00Z");
@@ -46,7 +46,7 @@ final class Kept {
     final BackupStore store;
     final ChangeLog log;
 
-    /// How far the clock of the archiver is from the right time.
+    /// The offset of the archiver's clock from the true time.
     Duration clock = Duration.ZERO;
 
     Kept(Path root) throws IOException {
@@ -58,7 +58,7 @@ final class Kept {
         Files.createDirectories(root.resolve("local"));
     }
 
-    /// One change of a revision.
+    /// One change within a revision.
     record Op(boolean deletion, byte[] key, String value) {
         static Op put(String key, String value) {
             return new Op(false, bytes(key), value);
@@ -73,9 +73,9 @@ final class Kept {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    /// A segment in which each list is a revision, made a second after the one before.
+    /// Publishes a segment with one revision per list, one second apart.
     ///
-    /// @return where the next one goes on
+    /// @return the position at which the next segment starts
     LogPosition segment(LogPosition start, List<List<Op>> revisions) throws Exception {
         return sealed(start, revisions).end();
     }
@@ -99,7 +99,7 @@ final class Kept {
         }
     }
 
-    /// Its footer tells nothing any more.
+    /// Corrupts the footer of the newest segment.
     void damageNewest() throws IOException {
         var newest = log.newest(LINEAGE).orElseThrow();
         var file = root.resolve("store").resolve(newest.key().text());
@@ -146,7 +146,7 @@ final class Kept {
         out.write((int) rest);
     }
 
-    /// A snapshot as a catalogue has it, without its data.
+    /// Returns a catalog entry for a snapshot, without its data.
     static Backup snapshot(LineageId lineage, long revision, long compactRevision) {
         return snapshot(lineage, revision, compactRevision, at(revision));
     }
@@ -189,7 +189,7 @@ final class Kept {
                 NOW);
     }
 
-    /// What a look sees, a line each.
+    /// Returns the results of a query, one per line.
     List<String> read(HistoryQuery query, Backup... snapshots) throws Exception {
         var seen = new Lines();
         new KeyHistory(

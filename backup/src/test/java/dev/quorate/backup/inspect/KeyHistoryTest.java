@@ -21,7 +21,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What happened to keys, read from an archive with holes.
+/// Tests reading key history from an archive with gaps.
 class KeyHistoryTest {
     private static final LogPosition START = LogPosition.start(LINEAGE, 1);
 
@@ -46,7 +46,7 @@ class KeyHistoryTest {
     }
 
     @Test
-    void tellsWhatHappenedToTheKeysThatAreAskedForAndNothingElse() throws Exception {
+    void returnsOnlyChangesToRequestedKeys() throws Exception {
         var second =
                 kept.segment(
                         START,
@@ -66,22 +66,22 @@ class KeyHistoryTest {
     }
 
     @Test
-    void namesAHoleInItsPlace() throws Exception {
+    void reportsGapInOrder() throws Exception {
         kept.segment(START, puts("k", 2));
         kept.segment(LogPosition.start(LINEAGE, 20), puts("m", 1));
-        kept.log.record(new Gap(LINEAGE, 4, 20, "the manager slept", Kept.NOON), Kept.KEY);
+        kept.log.record(new Gap(LINEAGE, 4, 20, "the daemon was down", Kept.NOON), Kept.KEY);
 
         assertThat(kept.read(under("")))
                 .containsExactly(
                         LINEAGE.text(),
                         "2.0 CREATED k0",
                         "3.0 CREATED k1",
-                        "4..20 [the manager slept]",
+                        "4..20 [the daemon was down]",
                         "21.0 CREATED m0");
     }
 
     @Test
-    void goesOnBehindASegmentThatIsDamaged() throws Exception {
+    void continuesAfterCorruptSegment() throws Exception {
         var one = kept.segment(START, puts("k", 2));
         var damaged = kept.sealed(one, puts("l", 2));
         kept.segment(damaged.end(), puts("m", 1));
@@ -102,7 +102,7 @@ class KeyHistoryTest {
     }
 
     @Test
-    void keepsToTheRevisionsAndTimesThatAreAskedFor() throws Exception {
+    void filtersByRevisionAndTime() throws Exception {
         var next = kept.segment(START, puts("k", 10));
         kept.segment(next, puts("m", 10));
 
@@ -122,7 +122,7 @@ class KeyHistoryTest {
 
     @ParameterizedTest
     @ValueSource(ints = {-8, 8})
-    void aWrongClockInBetweenHidesNoChangesOfTheRightTime(int hours) throws Exception {
+    void temporaryClockErrorHidesNoMatchingChanges(int hours) throws Exception {
         var next = kept.segment(START, puts("k", 10));
         kept.clock = Duration.ofHours(hours);
         next = kept.segment(next, puts("w", 1));
@@ -134,7 +134,7 @@ class KeyHistoryTest {
     }
 
     @Test
-    void aDeletionOfVeryManyKeysAtOnceIsToldWhole() throws Exception {
+    void reportsAllKeysOfVeryLargeDeletion() throws Exception {
         var ops = new ArrayList<Op>();
         for (int i = 0; i < 25_000; i++) {
             ops.add(Op.delete("k/" + i));
@@ -147,19 +147,19 @@ class KeyHistoryTest {
     }
 
     @Test
-    void saysWhichSnapshotCannotBeReadAndGoesOn() throws Exception {
+    void reportsUnreadableSnapshotAndContinues() throws Exception {
         kept.segment(LogPosition.start(LINEAGE, 9), puts("k", 1));
 
         var read = kept.read(under(""), Kept.snapshot(LINEAGE, 9, 4));
 
         assertThat(read).hasSize(4);
-        assertThat(read.get(1)).startsWith("2..4 [etcd had compacted them");
-        assertThat(read.get(2)).startsWith("5..9 [they are in snapshot ");
+        assertThat(read.get(1)).startsWith("2..4 [etcd compacted them");
+        assertThat(read.get(2)).startsWith("5..9 [cannot read snapshot ");
         assertThat(read.getLast()).isEqualTo("10.0 CREATED k0");
     }
 
     @Test
-    void binaryKeysComeThroughAsTheyAre() throws Exception {
+    void preservesBinaryKeys() throws Exception {
         var key = new byte[] {'k', 0, (byte) 0xff, '\\', 0x1b};
         kept.segment(START, List.of(List.of(new Op(false, key, "v"))));
 

@@ -12,10 +12,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
 
-/// Any bytes as text that does no harm, and back.
+/// Tests the printable encoding of binary keys, key grouping and shell quoting.
 class KeyTextTest {
     @Test
-    void everyTextThatIsWrittenIsReadBackAsTheSameBytes() {
+    void roundTripsRandomBytes() {
         var random = new Random(5);
         for (int i = 0; i < 2000; i++) {
             var bytes = new byte[random.nextInt(20)];
@@ -31,7 +31,7 @@ class KeyTextTest {
     }
 
     @Test
-    void nothingDrivesTheTerminalOfTheReader() {
+    void escapesTerminalControlCharacters() {
         var text = KeyText.of("a\u001b[2J\u202eb\nc\u0000".getBytes(StandardCharsets.UTF_8));
 
         assertThat(text).isEqualTo("a\\x1b[2J\\xe2\\x80\\xaeb\\x0ac\\x00");
@@ -41,7 +41,7 @@ class KeyTextTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"a\\", "a\\n", "\\x1", "\\xzz", "\\X00"})
-    void aBackslashThatMeansNothingIsRefused(String text) {
+    void rejectsInvalidEscapes(String text) {
         assertThatThrownBy(() -> KeyText.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("\\xNN");
@@ -63,13 +63,13 @@ class KeyTextTest {
         "3, /registry/pods/shop/web, /registry/pods/shop/",
         "9, /registry/pods/shop/web, /registry/pods/shop/"
     })
-    void groupsAreTheKindsOfKubernetesOrSoManyParts(int depth, String key, String group) {
+    void groupsByKubernetesResourceTypeOrDepth(int depth, String key, String group) {
         assertThat(KeyText.of(new PathDepth(depth).group(key.getBytes(StandardCharsets.UTF_8))))
                 .isEqualTo(group);
     }
 
     @Test
-    void wordsOfACommandAreQuotedWhereAShellWouldChangeThem() {
+    void quotesShellWordsOnlyWhenNecessary() {
         assertThat(ShellText.quoted("/registry/pods/")).isEqualTo("/registry/pods/");
         assertThat(ShellText.quoted("a b'c\\x00")).isEqualTo("'a b'\\''c\\x00'");
         assertThat(ShellText.quoted("")).isEqualTo("''");

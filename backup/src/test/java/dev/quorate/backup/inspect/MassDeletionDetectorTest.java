@@ -8,7 +8,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 
-/// Deletions that belong together.
 class MassDeletionDetectorTest {
     private final MassDeletionDetector bursts =
             new MassDeletionDetector(Duration.ofSeconds(10), 1, 3);
@@ -46,7 +45,7 @@ class MassDeletionDetectorTest {
     }
 
     @Test
-    void keysOfOneKindThatGoShortlyAfterEachOtherAreOne() {
+    void groupsDeletionsInQuickSuccessionByPrefix() {
         for (int i = 0; i < 1204; i++) {
             delete(5121 + i, i * 0.0017, "/registry/pods/shop/web-" + i);
             if (i % 100 == 0) {
@@ -65,7 +64,7 @@ class MassDeletionDetectorTest {
     }
 
     @Test
-    void onlyTheLargestAreKeptAndTheOthersCounted() {
+    void keepsLargestBurstsAndCountsTheRest() {
         for (int i = 0; i < 5; i++) {
             delete(i * 10L, i * 100.0, "/registry/pods/a/" + i);
         }
@@ -81,7 +80,7 @@ class MassDeletionDetectorTest {
     }
 
     @Test
-    void whereTimesAreNotKnownRevisionsPartThem() {
+    void separatesBurstsByRevisionWhenTimesAreUnknown() {
         bursts.change(change(10, 50, "k/1", false));
         bursts.change(change(60, 50, "k/2", false));
         bursts.change(change(400, 50, "k/3", false));
@@ -90,9 +89,9 @@ class MassDeletionDetectorTest {
         assertThat(bursts.found()).noneMatch(MassDeletion::timed);
     }
 
-    /// The one was deleted days before.
+    /// The single key was deleted days earlier.
     @Test
-    void aDeletionOfManyKeysAtOnceIsNotJoinedToWhatWasDeletedJustBeforeIt() {
+    void doesNotMergeLargeDeletionWithEarlierDeletion() {
         delete(50, 0, "app/x");
         bursts.change(change(110, 9_000, "app/1", false));
         bursts.change(change(110, 9_000, "app/2", false));

@@ -23,7 +23,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-/// Which revisions are known from where.
 class TimelineTest {
     @TempDir private Path root;
     private Kept kept;
@@ -52,7 +51,7 @@ class TimelineTest {
     }
 
     @Test
-    void snapshotsFillTheHolesOfTheLogAsFarAsTheirHistoryGoes() throws Exception {
+    void snapshotsFillArchiveGapsWithUncompactedHistory() throws Exception {
         log(LINEAGE, 31, 40);
         log(LINEAGE, 61, 70);
 
@@ -75,7 +74,7 @@ class TimelineTest {
     }
 
     @Test
-    void whatComesAfterMissingChangesMayBeAsOldAsThey() throws Exception {
+    void changesAfterGapInheritItsLowerTimeBound() throws Exception {
         var stretches =
                 kept.timeline(List.of(), snapshot(LINEAGE, 30, 10))
                         .chapters()
@@ -87,14 +86,14 @@ class TimelineTest {
     }
 
     @Test
-    void oneSnapshotThatWasNeverCompactedTellsAll() throws Exception {
+    void uncompactedSnapshotCoversAllRevisions() throws Exception {
         assertThat(lines(kept.timeline(List.of(), snapshot(LINEAGE, 30, -1))))
                 .containsExactly("Stored 2..30");
     }
 
-    /// Else a search of today would find what was deleted a year ago.
+    /// Otherwise a search for today would find deletions from a year ago.
     @Test
-    void otherSnapshotsTellWhenItsChangesWereMade() throws Exception {
+    void otherSnapshotsNarrowTimeBounds() throws Exception {
         var chapter =
                 kept.timeline(List.of(), snapshot(LINEAGE, 30, -1), snapshot(LINEAGE, 80, -1))
                         .chapters()
@@ -105,9 +104,9 @@ class TimelineTest {
         assertThat(chapter.made(31, all)).isEqualTo(new Made(Kept.at(30), Kept.at(80)));
     }
 
-    /// A search that left them out would miss what it was made for.
+    /// Otherwise a search would miss matching changes.
     @Test
-    void aSnapshotOfAWrongClockHidesNoChanges() throws Exception {
+    void snapshotWithWrongTimestampHidesNoChanges() throws Exception {
         var chapter =
                 kept.timeline(
                                 List.of(),
@@ -122,7 +121,7 @@ class TimelineTest {
     }
 
     @Test
-    void whatOnlyASnapshotOfAWrongClockHasMayHaveBeenMadeUntilNow() throws Exception {
+    void changesOnlyInSnapshotWithWrongTimestampAreBoundedByNow() throws Exception {
         var stretches =
                 kept.timeline(
                                 List.of(),
@@ -137,7 +136,7 @@ class TimelineTest {
     }
 
     @Test
-    void oneSnapshotFromTheFutureMakesNoOtherDoubtful() throws Exception {
+    void futureSnapshotDoesNotInvalidateOtherTimestamps() throws Exception {
         var chapter =
                 kept.timeline(
                                 List.of(),
@@ -152,7 +151,7 @@ class TimelineTest {
     }
 
     @Test
-    void whatTheNewestSegmentHadIsMissingWhereItIsDamaged() throws Exception {
+    void reportsCorruptNewestSegmentAsMissing() throws Exception {
         log(LINEAGE, 2, 20);
         log(LINEAGE, 21, 40);
         kept.damageNewest();
@@ -162,7 +161,7 @@ class TimelineTest {
     }
 
     @Test
-    void overlappingLogsAreReadOnce() throws Exception {
+    void readsOverlappingSegmentsOnce() throws Exception {
         log(LINEAGE, 2, 20);
         log(LINEAGE, 10, 40);
 
@@ -171,7 +170,7 @@ class TimelineTest {
     }
 
     @Test
-    void aLineageThatGoesOnFromAnotherBeginsWhereItIsFirstKnown() throws Exception {
+    void restoredLineageStartsAtFirstKnownRevision() throws Exception {
         var restored = new LineageId("00000000000000bb-test2");
         log(restored, 1_000_000_021, 1_000_000_030);
         log(LINEAGE, 2, 20);
@@ -194,7 +193,7 @@ class TimelineTest {
         assertThat(timeline.chapters().getLast().origin().orElseThrow().revision()).isEqualTo(15);
 
         kept.log.record(
-                new Gap(restored, 1_000_000_005, 1_000_000_019, "nobody archived", Kept.NOON),
+                new Gap(restored, 1_000_000_005, 1_000_000_019, "not archived", Kept.NOON),
                 Kept.KEY);
         assertThat(lines(kept.timeline(List.of(card))))
                 .containsExactly(

@@ -44,7 +44,7 @@ class RetentionPolicyTest {
     }
 
     @Test
-    void keepsTheWindowAndTheNewestAndSaysWhy() {
+    void keepsWindowAndNewestBackupsWithReasons() {
         var all =
                 IntStream.of(30, 20, 3, 2, 1)
                         .mapToObj(days -> daysOld(days, Standing.VERIFIED))
@@ -52,15 +52,15 @@ class RetentionPolicyTest {
 
         assertThat(reasons(all))
                 .containsExactly(
-                        "remove: not one of the newest 2, older than 7d",
-                        "keep: the last 7d begin with it",
-                        "keep: younger than 7d",
-                        "keep: one of the newest 2 verified",
-                        "keep: newest verified of its lineage");
+                        "remove: not among the newest 2, older than 7d",
+                        "keep: base of the 7d window",
+                        "keep: within the 7d window",
+                        "keep: among the newest 2 verified",
+                        "keep: newest verified backup of its lineage");
     }
 
     @Test
-    void countsOnlyVerifiedOnes() {
+    void countsOnlyVerifiedBackups() {
         var all =
                 List.of(
                         daysOld(40, Standing.VERIFIED),
@@ -70,15 +70,15 @@ class RetentionPolicyTest {
 
         assertThat(reasons(all))
                 .containsExactly(
-                        "keep: one of the newest 2 verified",
-                        "keep: newest verified of its lineage",
-                        "keep: no newer one of this lineage is verified",
-                        "keep: no newer one of this lineage is verified");
+                        "keep: among the newest 2 verified",
+                        "keep: newest verified backup of its lineage",
+                        "keep: its lineage has no newer verified backup",
+                        "keep: its lineage has no newer verified backup");
     }
 
-    /// Perhaps it could only not be read for a while.
+    /// The backup may have been unreadable only temporarily.
     @Test
-    void aDamagedOneStaysWhereItWouldIfItWereWholeAndDisplacesNone() {
+    void unverifiedBackupIsRetainedAsIfVerifiedButSupersedesNone() {
         var policy = new RetentionPolicy(1, Duration.ofDays(7), 4, 0);
         var all =
                 List.of(
@@ -91,11 +91,11 @@ class RetentionPolicyTest {
         assertThat(policy.plan(all, NOW).verdicts())
                 .extracting(Verdict::kept, Verdict::reason)
                 .containsExactly(
-                        tuple(false, "damaged, older than 7d"),
-                        tuple(true, "the last 7d begin with it"),
-                        tuple(true, "damaged, otherwise newest of its day, of the last 4 days"),
-                        tuple(true, "damaged, otherwise the last 7d begin with it"),
-                        tuple(true, "newest verified of its lineage"));
+                        tuple(false, "failed verification, older than 7d"),
+                        tuple(true, "base of the 7d window"),
+                        tuple(true, "failed verification, but daily backup (last 4 days)"),
+                        tuple(true, "failed verification, but base of the 7d window"),
+                        tuple(true, "newest verified backup of its lineage"));
     }
 
     @Test
@@ -107,9 +107,9 @@ class RetentionPolicyTest {
                         .toList();
 
         assertThat(policy.plan(all, NOW).kept())
-                .filteredOn(verdict -> verdict.reason().contains("of the last 4 weeks"))
+                .filteredOn(verdict -> verdict.reason().contains("weekly backup (last 4 weeks)"))
                 .extracting(Verdict::backup)
-                .as("of three Sundays; the newest of this week stays anyway")
+                .as("three Sundays; this week's newest backup is retained by another rule")
                 .containsExactly(
                         daysOld(21, Standing.VERIFIED),
                         daysOld(14, Standing.VERIFIED),
@@ -128,10 +128,10 @@ class RetentionPolicyTest {
         assertThat(POLICY.plan(all, NOW).removed()).isEmpty();
     }
 
-    /// Its clock was right again when the next was taken, or it is still wrong.
+    /// The clock is either corrected before the next backup or still wrong.
     @ParameterizedTest
     @ValueSource(ints = {1, 24})
-    void aBackupByAClockThatRunsAheadMakesNothingOld(int hours) {
+    void backupWithFutureTimestampExpiresNothing(int hours) {
         var policy = new RetentionPolicy(1, Duration.ofDays(14));
         var all = new ArrayList<RetentionCandidate>();
         for (int age = 13 * 24; age >= 0; age -= hours) {
@@ -146,17 +146,17 @@ class RetentionPolicyTest {
             assertThat(policy.windowStart(all, ahead)).isBeforeOrEqualTo(first);
             all.removeLast();
         }
-        // Real days do make them old.
+        // Backups still expire as real time passes.
         for (int day = 1; day <= 14; day++) {
             all.add(taken(NOW.plus(Duration.ofDays(day)), 1000 + day));
         }
         assertThat(policy.windowStart(all, NOW.plus(Duration.ofDays(14)))).isEqualTo(NOW);
     }
 
-    /// A machine was off and booted with its clock a month behind; the archive began anew with the
-    /// first of these backups, and the changes after it are days old.
+    /// The machine booted with its clock a month behind. Archiving restarted with the first of
+    /// these backups, and the changes after it are only days old.
     @Test
-    void aBackupByAClockThatRanBehindIsNoOlderThanWhatItFollows() {
+    void backdatedBackupIsNoOlderThanItsPredecessor() {
         var policy = new RetentionPolicy(1, Duration.ofDays(14));
         var all = new ArrayList<RetentionCandidate>();
         for (int day = 40; day >= 4; day--) {
@@ -182,7 +182,7 @@ class RetentionPolicyTest {
     }
 
     @Test
-    void aHeldOneStays() {
+    void keepsHeldBackup() {
         var held =
                 new RetentionCandidate(
                         new BackupId(Instant.EPOCH, 5), FIRST, Standing.VERIFIED, true);
@@ -193,7 +193,7 @@ class RetentionPolicyTest {
     }
 
     @Test
-    void aLineageThatEndedKeepsItsLast() {
+    void keepsLastBackupOfEndedLineage() {
         var old =
                 new RetentionCandidate(
                         new BackupId(Instant.EPOCH, 5), SECOND, Standing.VERIFIED, false);
@@ -204,7 +204,7 @@ class RetentionPolicyTest {
     }
 
     @Test
-    void tellsWhenMoreThanHalfWouldGo() {
+    void detectsRemovalOfMoreThanHalf() {
         var all =
                 IntStream.rangeClosed(1, 5)
                         .mapToObj(tens -> daysOld(10 * tens, Standing.VERIFIED))
@@ -214,10 +214,10 @@ class RetentionPolicyTest {
         assertThat(POLICY.plan(all.subList(0, 4), NOW).removesMoreThanHalf()).isFalse();
     }
 
-    /// Snapshots are hourly, and pruned once a day.
+    /// Snapshots are hourly, and pruning is daily.
     @ParameterizedTest
     @ValueSource(ints = {1, 18, 14 * 24})
-    void keepsUpWithTheClockWhateverTheWindow(int hours) {
+    void scheduledPruningKeepsUpForAnyWindow(int hours) {
         var policy = new RetentionPolicy(1, Duration.ofHours(hours));
         var all = new ArrayList<RetentionCandidate>();
         for (int hour = 0; hour < 40 * 24; hour++) {
@@ -233,7 +233,7 @@ class RetentionPolicyTest {
     }
 
     @Test
-    void whatPiledUpGoesLittleByLittleAndComesToAnEnd() {
+    void clearsBacklogGradually() {
         var policy = new RetentionPolicy(1, Duration.ofDays(14));
         var all = new ArrayList<RetentionCandidate>();
         for (int hour = 60 * 24; hour >= 0; hour--) {
@@ -256,10 +256,10 @@ class RetentionPolicyTest {
         return LongStream.range(0, 500);
     }
 
-    /// Any backups, any clock.
+    /// Uses random backups and clocks.
     @ParameterizedTest
     @MethodSource("seeds")
-    void neverGoesBelowWhatIsPromised(long seed) {
+    void neverViolatesRetentionGuarantees(long seed) {
         var random = new Random(seed);
         var policy =
                 new RetentionPolicy(

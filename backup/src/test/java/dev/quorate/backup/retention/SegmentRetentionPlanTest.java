@@ -22,7 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// A snapshot and a segment a day, with a window of two weeks.
+/// Uses one snapshot and one segment per day, with a two-week window.
 class SegmentRetentionPlanTest {
     private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
     private static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
@@ -33,7 +33,7 @@ class SegmentRetentionPlanTest {
     private final List<RetentionCandidate> backups = new ArrayList<>();
     private final List<Entry> segments = new ArrayList<>();
 
-    /// @param age in days, by the clock of that day
+    /// @param age the age in days according to that day's clock
     private void day(int number, int age) {
         var at = NOW.minus(Duration.ofDays(age));
         backups.add(
@@ -62,7 +62,7 @@ class SegmentRetentionPlanTest {
         segments.add(new Entry(new ObjectKey("dev/log/" + number), name, segment));
     }
 
-    /// @param wrong the day whose clock was so many days off
+    /// @param wrong the day on which the clock was off
     private List<Long> removed(int wrong, int off) {
         for (int number = 1; number <= DAYS; number++) {
             day(number, DAYS - number - (number == wrong ? off : 0));
@@ -75,17 +75,17 @@ class SegmentRetentionPlanTest {
     }
 
     @Test
-    void whatIsOlderThanTheWindowGoes() {
+    void removesSegmentsOlderThanWindow() {
         assertThat(removed(0, 0)).hasSize(15).startsWith(1L, 2L).endsWith(15L);
     }
 
     @Test
-    void whatWasArchivedWhileAClockRanBehindStaysAsLongAsItsNeighbours() {
+    void keepsBackdatedSegmentAsLongAsItsNeighbors() {
         assertThat(removed(25, -12)).contains(14L).doesNotContain(25L);
     }
 
     @Test
-    void aClockThatRanAheadKeepsNothingElse() {
+    void futureTimestampDoesNotRetainOtherSegments() {
         assertThat(removed(5, 900)).doesNotContain(5L).endsWith(15L);
     }
 }

@@ -33,21 +33,22 @@ class ScheduleRecordsTest {
     }
 
     @Test
-    void aScheduleWithoutARecordBeginsAnew() throws IOException {
+    void missingRecordReadsAsNewSchedule() throws IOException {
         assertThat(records.standing(JobType.SNAPSHOT)).isEqualTo(ScheduleStatus.NEW);
         assertThat(records.order(JobType.SNAPSHOT)).isEqualTo(SchedulePause.NONE);
         assertThat(records.runs()).isEmpty();
     }
 
     @Test
-    void whatIsWrittenIsReadAgain() throws IOException {
+    void roundTripsStatusAndPauses() throws IOException {
         var standing =
                 ScheduleStatus.NEW
                         .done(NOW, NOW, NOW.plusSeconds(3), "backup x")
                         .begun(NOW.plusSeconds(60), NOW.plusSeconds(61))
                         .putOff(NOW.plusSeconds(62), "no quorum");
         var failed =
-                ScheduleStatus.NEW.failed(NOW, NOW, "the store is away", "quorate backup list");
+                ScheduleStatus.NEW.failed(
+                        NOW, NOW, "the store is unreachable", "quorate backup list");
         var pause = SchedulePause.NONE.paused(new SchedulePause.Pause("ann", "audit", NOW));
 
         records.write(JobType.SNAPSHOT, standing);
@@ -62,7 +63,7 @@ class ScheduleRecordsTest {
     }
 
     @Test
-    void aLineTornWithinACharacterCostsNoOtherRun() throws IOException {
+    void lineTornInsideCharacterDoesNotAffectOtherRuns() throws IOException {
         records.append(run("one"));
         var torn = "{\"format\":1,\"note\":\"\u00e4".getBytes(UTF_8);
         Files.write(
@@ -75,7 +76,7 @@ class ScheduleRecordsTest {
     }
 
     @Test
-    void runsTakeNoMoreThanTwoMebibytes() throws IOException {
+    void limitsRunLogToTwoMebibytes() throws IOException {
         var filler = "x".repeat(100_000);
         for (int i = 0; i < 40; i++) {
             records.append(run(i + filler));
@@ -88,7 +89,7 @@ class ScheduleRecordsTest {
     }
 
     @Test
-    void aDamagedRecordIsNamedWithWhatToDo() throws IOException {
+    void reportsCorruptRecordWithRemedy() throws IOException {
         Files.writeString(directory.resolve("records/schedule-snapshot.json"), "{");
 
         assertThatExceptionOfType(OperatorException.class)
@@ -101,6 +102,15 @@ class ScheduleRecordsTest {
 
     private static JobRun run(String note) {
         return new JobRun(
-                JobRun.FORMAT, "snapshot", NOW, "on time", NOW, NOW, "done", note, "", "daemon");
+                JobRun.FORMAT,
+                "snapshot",
+                NOW,
+                "scheduled",
+                NOW,
+                NOW,
+                "succeeded",
+                note,
+                "",
+                "daemon");
     }
 }

@@ -20,7 +20,7 @@ class ScheduleTest {
     private static final Instant CREATED = Instant.parse("2026-03-01T10:30:00Z");
 
     @Test
-    void nothingIsDueBeforeItsFirstSlot() {
+    void isNotDueBeforeFirstSlot() {
         assertThat(hourly(ScheduleStatus.NEW).at(time("10:45")))
                 .isEqualTo(new Later(time("11:00")));
     }
@@ -34,37 +34,37 @@ class ScheduleTest {
     }
 
     @Test
-    void whatIsDoneIsNotDueAgain() {
+    void completedSlotIsNotDueAgain() {
         assertThat(hourly(done("11:00")).at(time("11:00").plusSeconds(3)))
                 .isEqualTo(new Later(time("12:00")));
     }
 
     @Test
-    void ofManySlotsThatWentByTheLastIsMadeUp() {
+    void catchesUpOnlyLastMissedSlot() {
         assertThat(hourly(done("11:00")).at(time("19:20")))
                 .isEqualTo(new Now(time("19:00"), Reason.MADE_UP));
     }
 
     @Test
-    void whatFailedIsTriedAgainAfterPausesThatGrow() {
+    void retriesFailuresWithExponentialBackoff() {
         var failed = ScheduleStatus.NEW;
         var at = time("11:00");
         for (int minutes : new int[] {1, 2, 4, 8, 16}) {
-            failed = failed.failed(time("11:00"), at, "the store is away", "");
+            failed = failed.failed(time("11:00"), at, "the store is unreachable", "");
             var next = at.plus(Duration.ofMinutes(minutes));
 
             assertThat(hourly(failed).at(at)).isEqualTo(new Later(next));
             assertThat(hourly(failed).at(next)).isEqualTo(new Now(time("11:00"), Reason.RETRY));
             at = next;
         }
-        var last = failed.failed(time("11:00"), at, "the store is away", "");
+        var last = failed.failed(time("11:00"), at, "the store is unreachable", "");
 
         assertThat(hourly(last).at(at)).isEqualTo(new Later(time("12:00")));
         assertThat(hourly(last).at(time("12:00"))).isEqualTo(new Now(time("12:00"), Reason.RETRY));
     }
 
     @Test
-    void whatIsPutOffIsLookedAtAgainSoon() {
+    void retriesDeferredRunSoon() {
         var waiting = ScheduleStatus.NEW.putOff(time("11:00"), "no quorum");
 
         assertThat(hourly(waiting).at(time("11:00").plusSeconds(4)))
@@ -76,7 +76,7 @@ class ScheduleTest {
     }
 
     @Test
-    void whatWasCutOffIsDoneAgain() {
+    void rerunsInterruptedAttempt() {
         var cut = done("11:00").begun(time("12:00"), time("12:00"));
 
         assertThat(hourly(cut).at(time("12:05")))
@@ -84,14 +84,14 @@ class ScheduleTest {
     }
 
     @Test
-    void whatAPersonHadDoneCountsForWhatWasDueBefore() {
+    void manualRunCoversEarlierSlots() {
         var asked = ScheduleStatus.NEW.done(time("11:40"), time("11:40"), time("11:41"), "");
 
         assertThat(hourly(asked).at(time("11:42"))).isEqualTo(new Later(time("12:00")));
     }
 
     @Test
-    void whatIsFoundIsNotDoneAgain() {
+    void doesNotRetryRunThatEndedWithWarning() {
         var found =
                 ScheduleStatus.NEW.found(time("11:00"), time("11:01"), "damaged", "quorate ...");
 
@@ -99,7 +99,7 @@ class ScheduleTest {
     }
 
     @Test
-    void aPausedOneIsNotDueAndMakesNothingUpLater() {
+    void pausedScheduleIsNotDueAndDoesNotCatchUp() {
         var paused =
                 SchedulePause.NONE.paused(new SchedulePause.Pause("ann", "audit", time("11:30")));
 
@@ -109,14 +109,14 @@ class ScheduleTest {
     }
 
     @Test
-    void aClockThatGoesBackRepeatsNoSlot() {
+    void clockMovingBackRepeatsNoSlot() {
         var done = done("11:00").done(time("12:00"), time("12:00"), time("12:01"), "");
 
         assertThat(hourly(done).at(time("11:10"))).isEqualTo(new Later(time("13:00")));
     }
 
     @Test
-    void aClockThatHadBeenYearsAheadDoesNotSilenceIt() {
+    void recoversFromClockThatWasYearsAhead() {
         var ahead = Instant.parse("2031-03-01T11:00:00Z");
         var done = ScheduleStatus.NEW.done(ahead, ahead, ahead, "");
 
@@ -128,7 +128,7 @@ class ScheduleTest {
     }
 
     @Test
-    void whatIsDueOfAClusterThatWasMadeByAClockAheadIsDoneOnce() {
+    void runsOnceForClusterCreatedWithFutureTimestamp() {
         var ahead = Instant.parse("2031-03-01T11:00:00Z");
 
         assertThat(hourly(ahead, ScheduleStatus.NEW, SchedulePause.NONE).at(time("11:10")))
@@ -138,9 +138,10 @@ class ScheduleTest {
     }
 
     @Test
-    void whatWasTriedInTheFutureKeepsNothingWaitingForIt() {
+    void futureFailureOrDeferralDoesNotDelayRun() {
         var failed =
-                ScheduleStatus.NEW.failed(time("23:00"), time("23:00"), "the store is away", "");
+                ScheduleStatus.NEW.failed(
+                        time("23:00"), time("23:00"), "the store is unreachable", "");
         var waiting = ScheduleStatus.NEW.putOff(time("23:00"), "no quorum");
 
         assertThat(hourly(failed).at(time("11:05")))
@@ -150,7 +151,7 @@ class ScheduleTest {
     }
 
     @Test
-    void aTimetableMayEnd() {
+    void isNeverDueAfterLastSlot() {
         var once =
                 new Schedule(
                         JobType.SNAPSHOT,

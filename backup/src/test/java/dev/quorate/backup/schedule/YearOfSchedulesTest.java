@@ -44,9 +44,9 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/// A year by a clock that only the test turns, with daemons that come and go, a store that is away
-/// for two days and a cluster that loses its quorum. What the runner has written down in the end is
-/// exactly what should have been, which this test finds without cron expressions.
+/// Simulates a year with a fake clock, daemon restarts, a two-day store outage and a loss of
+/// quorum. The recorded runs must equal the expected runs, which are computed without cron
+/// expressions.
 class YearOfSchedulesTest {
     private static final ZoneId BERLIN = ZoneId.of("Europe/Berlin");
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
@@ -57,7 +57,7 @@ class YearOfSchedulesTest {
 
     @TempDir private Path directory;
 
-    /// From here to there, something does not work.
+    /// A period during which a component is down.
     record Outage(Instant from, Instant to) {
         static Outage of(String from, String to) {
             return new Outage(Instant.parse(from), Instant.parse(to));
@@ -68,12 +68,12 @@ class YearOfSchedulesTest {
         }
     }
 
-    /// The end of a daemon in the middle of its work.
+    /// Simulates a daemon that is killed during a job.
     private static final class Killed extends Error {
         private static final long serialVersionUID = 1;
     }
 
-    /// One daemon after the other, each of which finds only what the one before has left on disk.
+    /// Runs successive daemons that share only their files on disk.
     private final class World {
         private final StateDirectory home;
         private final JobType kind;
@@ -150,13 +150,13 @@ class YearOfSchedulesTest {
     }
 
     @Test
-    void eachNightAtHalfPastTwoWhateverHappens() throws Exception {
+    void runsNightlyJobThroughOutagesAndRestarts() throws Exception {
         var store = Outage.of("2026-05-04T09:30:00Z", "2026-05-06T14:10:00Z");
         var quorum = Outage.of("2026-07-01T00:15:00Z", "2026-07-01T00:35:00Z");
         var daemons =
                 List.of(
-                        // Over a single slot, over three days, over both changes of the clocks,
-                        // killed at work.
+                        // Down for one slot, for three days, across both daylight saving changes,
+                        // and killed during a job.
                         Outage.of("2026-02-01T01:20:00Z", "2026-02-01T01:40:00Z"),
                         Outage.of("2026-03-10T10:30:00Z", "2026-03-13T08:20:00Z"),
                         Outage.of("2026-03-29T00:30:00Z", "2026-03-29T01:30:00Z"),
@@ -173,7 +173,7 @@ class YearOfSchedulesTest {
             if (slot.equals(Instant.parse("2026-06-01T00:30:00Z"))) {
                 expected.add(done(slot, Reason.INTERRUPTED, slot.plusSeconds(9)));
             } else if (quorum.covers(slot)) {
-                expected.add(run(slot, Reason.ON_TIME, slot, "put off", "NO_QUORUM"));
+                expected.add(run(slot, Reason.ON_TIME, slot, "deferred", "NO_QUORUM"));
                 expected.add(done(slot, Reason.PUT_OFF, quorum.to()));
             } else if (missed.isPresent()) {
                 if (slot.equals(latest(slots, missed.get().to()))) {
@@ -188,14 +188,14 @@ class YearOfSchedulesTest {
         assertThat(runs).isEqualTo(expected);
     }
 
-    /// Else a schedule that never works would look as if nothing were wrong.
+    /// Otherwise a schedule that always crashes would look healthy.
     @Test
-    void aFailureThatNobodyForesawIsOne() throws Exception {
+    void recordsUnexpectedExceptionAsFailure() throws Exception {
         var now = START.plus(Duration.ofDays(1));
         try (var cluster = opened(now)) {
             Job work =
                     _ -> {
-                        throw new IllegalStateException("out of the blue");
+                        throw new IllegalStateException("unexpected error");
                     };
             var runner = new ScheduleRunner(cluster, JobType.SNAPSHOT, work, "daemon", () -> now);
 
@@ -206,15 +206,14 @@ class YearOfSchedulesTest {
                     .singleElement()
                     .satisfies(run -> {
                         assertThat(run.result()).isEqualTo("failed");
-                        assertThat(run.note()).isEqualTo("out of the blue");
+                        assertThat(run.note()).isEqualTo("unexpected error");
                     });
             assertThat(records.standing(JobType.SNAPSHOT).failures()).isEqualTo(1);
         }
     }
 
-    /// By one at a time, and once.
     @Test
-    void whatIsDueWaitsForWhoeverHoldsTheCluster() throws Exception {
+    void dueJobWaitsForLockAndRunsOnce() throws Exception {
         var now = START.plus(Duration.ofDays(1));
         try (var cluster = opened(now)) {
             var records = new ScheduleRecords(cluster.state());
@@ -233,9 +232,9 @@ class YearOfSchedulesTest {
         }
     }
 
-    /// They can take hours.
+    /// Verification can take hours.
     @Test
-    void aSnapshotWaitsForNoLookAtWhatIsStored() throws Exception {
+    void snapshotDoesNotWaitForVerification() throws Exception {
         var now = START.plus(Duration.ofDays(1));
         try (var cluster = opened(now)) {
             Job work = _ -> Outcome.well("stored");
@@ -244,13 +243,14 @@ class YearOfSchedulesTest {
             try (var _ =
                     cluster.state()
                             .locks()
-                            .takeYielding(JobType.VERIFICATION.role(), "a look", "daemon")) {
+                            .takeYielding(
+                                    JobType.VERIFICATION.role(), "a verification", "daemon")) {
                 assertThat(runner.runIfDue()).isPresent();
             }
         }
     }
 
-    /// A cluster with a snapshot each night, of which the first is due by the second day.
+    /// Opens a cluster with nightly snapshots; the first is due by the second day.
     private Cluster opened(Instant now) throws IOException {
         var home = StateDirectory.open(directory);
         new ClusterRegistry(home, () -> START, new Random(1))
@@ -259,10 +259,11 @@ class YearOfSchedulesTest {
         return Cluster.open(home, home.cluster("c").orElseThrow(), () -> now);
     }
 
-    /// From noon to noon around both changes of the clocks, with nobody there in between.
+    /// Covers noon to noon around both daylight saving changes, with no daemon in between.
     @ParameterizedTest(name = "{0}")
     @MethodSource("others")
-    void allElseWhereClocksArePut(JobType kind, String cron, List<Instant> slots) throws Exception {
+    void runsOtherSchedulesAcrossDaylightSavingChanges(
+            JobType kind, String cron, List<Instant> slots) throws Exception {
         var begin = Instant.parse("2026-03-28T12:10:00Z");
         var summer = Outage.of("2026-03-29T12:10:00Z", "2026-10-24T12:10:00Z");
         var end = Instant.parse("2026-10-25T12:10:00Z");
@@ -271,7 +272,7 @@ class YearOfSchedulesTest {
 
         var missed = latest(slots, summer.to());
         assertThat(runs)
-                .allMatch(run -> run.kind().equals(kind.text()) && run.result().equals("done"))
+                .allMatch(run -> run.kind().equals(kind.text()) && run.result().equals("succeeded"))
                 .extracting(JobRun::slot)
                 .containsExactlyElementsOf(
                         slots.stream()
@@ -286,9 +287,9 @@ class YearOfSchedulesTest {
 
     private static Stream<Arguments> others() {
         return Stream.of(
-                // Hours that pass: of the one that comes twice, both.
+                // An hourly job runs in both repeated hours.
                 arguments(JobType.SNAPSHOT, "0 * * * *", each(Duration.ofHours(1), START)),
-                // By a timetable of its own.
+                // Retention has a fixed schedule.
                 arguments(
                         JobType.RETENTION,
                         "30 2 * * *",
@@ -306,7 +307,7 @@ class YearOfSchedulesTest {
         return Stream.iterate(first, END::isAfter, slot -> slot.plus(step)).toList();
     }
 
-    /// The hour of one of them is left out, that of another comes twice.
+    /// Returns the nightly slots. One falls in the skipped hour and one in the repeated hour.
     private static List<Instant> slots() {
         var slots = new ArrayList<Instant>();
         for (var day = LocalDate.of(2026, 1, 1); day.getYear() == 2026; day = day.plusDays(1)) {
@@ -321,8 +322,7 @@ class YearOfSchedulesTest {
         return slots;
     }
 
-    /// It is tried again at each slot, and in between after one minute, two, four, eight, sixteen
-    /// and then half an hour each.
+    /// Retries happen at each slot, and in between after 1, 2, 4, 8, 16 and then every 30 minutes.
     private static List<JobRun> without(Outage store, Instant first, List<Instant> slots) {
         var runs = new ArrayList<JobRun>();
         var pause = Duration.ofMinutes(1);
@@ -349,7 +349,7 @@ class YearOfSchedulesTest {
     }
 
     private static JobRun done(Instant slot, Reason reason, Instant begun) {
-        return run(slot, reason, begun, "done", "stored");
+        return run(slot, reason, begun, "succeeded", "stored");
     }
 
     private static JobRun run(Instant slot, Reason reason, Instant at, String result, String note) {
@@ -359,7 +359,7 @@ class YearOfSchedulesTest {
                 slot,
                 reason.text(),
                 at,
-                result.equals("done") ? at.plus(TAKES) : at,
+                result.equals("succeeded") ? at.plus(TAKES) : at,
                 result,
                 note,
                 "",

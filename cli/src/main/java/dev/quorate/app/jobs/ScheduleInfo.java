@@ -61,7 +61,7 @@ public record ScheduleInfo(
         }
 
         public boolean succeeded() {
-            return result.equals("done");
+            return result.equals(JobRun.SUCCEEDED);
         }
     }
 

@@ -92,7 +92,7 @@ class DrillJobTest {
         var refused = shell.type("daemon", "run", "--identity", directory.resolve("a").toString());
 
         assertThat(refused.exit()).isEqualTo(2);
-        assertThat(refused.err()).contains("a is no file");
+        assertThat(refused.err()).contains("a does not exist or is not a regular file");
         assertThat(directory).isEmptyDirectory();
     }
 }

@@ -109,7 +109,7 @@ class ScheduleCommandsTest {
         assertThat(run("backup", "schedule", "resume", "snapshot", "-c", NAME))
                 .contains("Resumed the snapshot schedule of dev; next run at 2026-03-29T01:00:00Z");
         assertThat(daemon("2026-03-28T08:00:01Z")).isEmpty();
-        assertThat(daemon("2026-03-29T01:00:00Z")).map(JobRun::result).contains("done");
+        assertThat(daemon("2026-03-29T01:00:00Z")).map(JobRun::result).contains("succeeded");
     }
 
     /// A directory at the summary's path makes the scan fail.
@@ -125,9 +125,9 @@ class ScheduleCommandsTest {
 
     @Test
     void catchesUpOnlyTheLastMissedRun() throws Exception {
-        assertThat(daemon("2026-03-30T08:00:00Z")).map(JobRun::reason).contains("made up");
+        assertThat(daemon("2026-03-30T08:00:00Z")).map(JobRun::reason).contains("catch-up");
         assertThat(daemon("2026-03-30T08:00:01Z")).isEmpty();
         assertThat(run("backup", "schedule", "list", "--runs", "5", "-c", NAME))
-                .containsPattern("snapshot +2026-03-30T00:30:00Z +2026-03-30T08:00:00Z +made up");
+                .containsPattern("snapshot +2026-03-30T00:30:00Z +2026-03-30T08:00:00Z +catch-up");
     }
 }

@@ -122,10 +122,10 @@ record KnownCluster(FileClusterState home, ClusterSpec spec) {
         Files.writeString(
                 home.directory().resolve("records").resolve("schedule-snapshot.json"),
                 """
-                {"format": 1, "settled": "2026-03-01T11:00:00Z", "failures": 0, "troubles": 3,
+                {"format": 1, "completedSlot": "2026-03-01T11:00:00Z", "failures": 0, "totalProblems": 3,
                  "waitingFor": "",
-                 "good": {"slot": "2026-03-01T11:00:00Z", "begunAt": "2026-03-01T11:00:00Z",
-                          "endedAt": "2026-03-01T11:00:02Z", "note": "x"}}
+                 "lastSuccess": {"slot": "2026-03-01T11:00:00Z", "startedAt": "2026-03-01T11:00:00Z",
+                          "endedAt": "2026-03-01T11:00:02Z", "message": "x"}}
                 """);
         return this;
     }
