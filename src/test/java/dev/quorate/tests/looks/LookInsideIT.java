@@ -160,7 +160,7 @@ class LookInsideIT {
                 .contains("/registry/pods/shop/");
         assertThat(found.err())
                 .contains("%d deletions under /registry/pods/shop/".formatted(PODS))
-                .contains("revision %d is the last before".formatted(beforeTheBurst))
+                .contains("the last revision before them is %d".formatted(beforeTheBurst))
                 .contains("--to-revision " + beforeTheBurst);
     }
 
@@ -196,6 +196,6 @@ class LookInsideIT {
     void aTimeWithoutItsZoneIsRefused() {
         watched.quorate
                 .run("backup", "log", "-c", Watched.NAME, "--since", "2026-01-02T03:04:05")
-                .expectRefusal(2, "names no zone");
+                .expectRefusal(2, "has no time zone");
     }
 }

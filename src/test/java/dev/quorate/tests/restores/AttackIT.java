@@ -168,7 +168,7 @@ class AttackIT {
                     assertThat(item.path("id").asString()).contains(object);
                     assertThat(item.path("problem").asString()).contains(problem);
                 });
-        expectTruth("--to-snapshot", found.path("good").asString());
+        expectTruth("--to-snapshot", found.path("newestGood").asString());
         return found;
     }
 
@@ -294,7 +294,7 @@ class AttackIT {
         restore(bench.manager, "--to-snapshot", newer)
                 .expectRefusal(13, newer, "use backup " + older);
         var found = expectNamed(newer, "data.zst");
-        assertThat(found.path("good").asString()).isEqualTo(older);
+        assertThat(found.path("newestGood").asString()).isEqualTo(older);
         // From now on another way is taken.
         assertThat(expectTruth("--latest")).isEqualTo(last);
     }

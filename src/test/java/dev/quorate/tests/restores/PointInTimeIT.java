@@ -218,7 +218,7 @@ class PointInTimeIT {
                         "--to-file",
                         root.resolve("no.db").toString());
 
-        assertThat(refused.expect(2).err()).contains("names no zone", "2026-01-02T03:04:05Z");
+        assertThat(refused.expect(2).err()).contains("has no time zone", "2026-01-02T03:04:05Z");
     }
 
     @Test

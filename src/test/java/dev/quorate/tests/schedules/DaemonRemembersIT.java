@@ -141,7 +141,7 @@ class DaemonRemembersIT {
         scheduled.awaitRuns("drill", 1);
 
         assertThat(scheduled.runsDone("drill").getFirst().path("note").asString())
-                .startsWith("passed: revision 2, 1 keys equal");
+                .startsWith("passed: revision 2, 1 key verified");
     }
 
     @Test

@@ -203,7 +203,7 @@ class BackupIT {
                 .expect(0);
 
         assertThat(listed.json().path("items").get(0).path("id").asString()).isEqualTo(id);
-        assertThat(shown.out()).contains("Verified  true").contains("Signer    own");
+        assertThat(shown.out()).contains("Verified   hashkv").contains("Signer     own");
         assertThat(verified.path("items").get(0).path("ok").asBoolean()).isTrue();
         var status = officialStatus(file);
         assertThat(status.path("revision").asLong()).isEqualTo(taken.path("revision").asLong());
@@ -239,7 +239,7 @@ class BackupIT {
         quorate(stranger, with(store, "backup", "now", "-c", "dev")).expect(5);
 
         assertThat(listed.json().path("items").get(0).path("id")).isEqualTo(taken.path("id"));
-        assertThat(listed.err()).contains("names the signer SHA256:");
+        assertThat(listed.err()).contains("Signing key according to the store: SHA256:");
     }
 
     @Test
@@ -297,7 +297,7 @@ class BackupIT {
         quorate(with(concat(store, "--yes"), rule)).expect(0);
         var after = quorate(with(store, "backup", "list", "-c", "dev", "-o", "json")).json();
 
-        assertThat(planned.out()).contains("2 of 3 backups would be removed");
+        assertThat(planned.out()).contains("Would remove 2 of 3 backups");
         assertThat(planned.err()).contains("newest verified backup of its lineage");
         assertThat(before.path("items")).hasSize(3);
         assertThat(after.path("items")).hasSize(1);
@@ -372,8 +372,9 @@ class BackupIT {
         quorate(with(concat(store, "--confirm=dev"), rule)).expect(0);
         var after = quorate(with(store, "backup", "list", "-c", "dev", "-o", "json")).json();
 
-        assertThat(unnamed.err()).contains("lost: revisions ", "--confirm dev");
-        assertThat(misnamed.err()).contains("'prod' is not the name 'dev'");
+        assertThat(unnamed.err())
+                .contains("would be lost from the spec's recovery window", "--confirm dev");
+        assertThat(misnamed.err()).contains("'prod' does not match the cluster name 'dev'");
         assertThat(before.path("items")).hasSize(2);
         assertThat(after.path("items")).hasSize(1);
     }
@@ -425,7 +426,7 @@ class BackupIT {
         assertThat(quorate("cluster", "status", "dev").out())
                 .contains("last backup")
                 .contains("ago")
-                .contains(", true");
+                .contains("hashkv");
         assertThat(root.resolve("home/store/dev/cluster.json")).exists();
         try (var left = Files.list(root.resolve("home/clusters/dev/scratch"))) {
             assertThat(left).isEmpty();

@@ -2,6 +2,7 @@ package dev.quorate.tests.snapshots;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Text;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.tests.fixture.InProcess;
 import dev.quorate.tests.fixture.ManagedCluster;
@@ -153,9 +154,11 @@ class KilledBackupIT {
             assertThat(tree.whole()).hasSameSizeAs(whole);
             var orphans = tree.orphans().size();
             if (orphans == 0) {
-                assertThat(listed.err()).doesNotContain("without a manifest");
+                assertThat(listed.err()).doesNotContain("no manifest");
             } else {
-                assertThat(listed.err()).contains(orphans + " objects without a manifest");
+                assertThat(listed.err())
+                        .contains(
+                                Text.count(orphans, "object has", "objects have") + " no manifest");
             }
         }
 

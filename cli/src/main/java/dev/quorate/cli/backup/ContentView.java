@@ -76,7 +76,7 @@ record ContentView(BackupContents contents, int rows) {
         for (var prefix : contents.prefixes().stream().limit(rows).toList()) {
             var percent = 100.0 * prefix.bytes() / Math.max(1, contents.bytes());
             table.row(
-                    prefix.prefix(),
+                    prefix.prefix().isEmpty() ? "(other)" : prefix.prefix(),
                     Text.number(prefix.keys()),
                     Text.size(prefix.bytes()),
                     String.format(Locale.ROOT, "%.1f%%", percent),

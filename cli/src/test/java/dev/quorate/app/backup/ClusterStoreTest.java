@@ -56,7 +56,8 @@ class ClusterStoreTest {
                 """
                 {"format": 1, "id": "20260102T030405.678Z-41", "revision": 41,
                  "takenAt": "2026-01-02T03:04:05.678Z", "storedBytes": 4096,
-                 "location": "file://%s/dev/snapshots/x/"}
+                 "location": "file://%s/dev/snapshots/x/",
+                 "level": "structure", "elsewhere": []}
                 """
                         .formatted(store));
     }

@@ -60,7 +60,8 @@ class LastBackupTest {
                 "last-backup.json",
                 """
                 {"format": 1, "id": "%s", "revision": 40, "takenAt": "%s", "storedBytes": 4096,
-                 "location": "%s/dev/", "store": "%s"}
+                 "location": "%s/dev/", "store": "%s",
+                 "level": "structure", "elsewhere": []}
                 """
                         .formatted(BACKUP, BACKUP.takenAt(), store, store.identity()));
     }

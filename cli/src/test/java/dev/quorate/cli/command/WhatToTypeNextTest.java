@@ -373,7 +373,8 @@ class WhatToTypeNextTest {
                         .resolve("last-backup.json"),
                 """
                 {"format": 1, "id": "x", "revision": 41, "takenAt": "2026-03-01T11:00:00Z",
-                 "storedBytes": 4096, "location": "file:///store"}
+                 "storedBytes": 4096, "location": "file:///store",
+                 "level": "structure", "elsewhere": []}
                 """);
 
         var plan = shell.type("cluster", "plan", "dev");
@@ -401,7 +402,8 @@ class WhatToTypeNextTest {
                         .resolve("last-backup.json"),
                 """
                 {"format": 1, "id": "x", "revision": 41, "takenAt": "2026-03-01T11:00:00Z",
-                 "storedBytes": 4096, "location": "file://%s/dev/snapshots/x/"}
+                 "storedBytes": 4096, "location": "file://%s/dev/snapshots/x/",
+                 "level": "structure", "elsewhere": []}
                 """
                         .formatted(home.store()));
 
