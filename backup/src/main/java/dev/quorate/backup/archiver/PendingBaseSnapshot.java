@@ -13,22 +13,22 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;
 
-/// A snapshot that is still to be taken for a chain which has begun without one. Whoever goes on
-/// with that chain after a crash takes it.
+/// Records that a chain started without its base snapshot, so that the snapshot is still taken
+/// after a crash.
 public final class PendingBaseSnapshot {
     private final Path file;
 
-    /// @param spool the archiver's directory
+    /// @param spool the spool directory
     PendingBaseSnapshot(Path spool) {
-        this.file = spool.resolve("late-base");
+        this.file = spool.resolve("pending-snapshot");
     }
 
-    /// @param kept the last revision before that can be brought back
-    /// @param start of the chain
-    /// @param reason why those between are missing
+    /// @param kept the last restorable revision before the chain
+    /// @param start the start revision of the chain
+    /// @param reason why the revisions in between are missing
     public record Due(LineageId lineage, long kept, long start, String reason) {}
 
-    /// Empty when the archive of this manager waits for none.
+    /// Returns the pending base snapshot of a cluster, if any.
     public static Optional<Due> due(FileClusterState home) throws IOException {
         return new PendingBaseSnapshot(SpoolState.directory(home)).due();
     }
@@ -49,7 +49,7 @@ public final class PendingBaseSnapshot {
 
     synchronized void needed(Due due) throws IOException {
         DurableFiles.directory(
-                Objects.requireNonNull(file.getParent(), "it lies in the spool's directory"));
+                Objects.requireNonNull(file.getParent(), "the file is in the spool directory"));
         DurableFiles.replace(
                 file,
                 "%s\n%d\n%d\n%s\n"
@@ -57,7 +57,7 @@ public final class PendingBaseSnapshot {
                         .getBytes(StandardCharsets.UTF_8));
     }
 
-    /// Another chain may have begun without one meanwhile.
+    /// Deletes the record unless a newer chain has replaced it in the meantime.
     synchronized void taken(Due served) throws IOException {
         if (due().equals(Optional.of(served))) {
             forget();

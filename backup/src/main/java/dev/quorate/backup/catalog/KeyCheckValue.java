@@ -19,7 +19,7 @@ import java.util.Base64;
 /// Tests an identity against a small encrypted value in the manifest before the snapshot is
 /// downloaded.
 public record KeyCheckValue(Manifest manifest, String cluster) {
-    public static Seal seal(AgeRecipients recipients, BackupId id) throws IOException {
+    public static Seal create(AgeRecipients recipients, BackupId id) throws IOException {
         var sealed = new ByteArrayOutputStream();
         try (var out = recipients.seal(sealed)) {
             out.write(id.toString().getBytes(StandardCharsets.UTF_8));
@@ -42,7 +42,7 @@ public record KeyCheckValue(Manifest manifest, String cluster) {
                             + " recipients");
         }
         try {
-            var sealed = Base64.getDecoder().decode(seal().canary());
+            var sealed = Base64.getDecoder().decode(encryption().canary());
             var opened = identities.open(new ByteArrayInputStream(sealed)).readAllBytes();
             if (!new String(opened, StandardCharsets.UTF_8).equals(manifest.id().toString())) {
                 throw damaged("it belongs to another backup");
@@ -68,12 +68,12 @@ public record KeyCheckValue(Manifest manifest, String cluster) {
         }
     }
 
-    private Seal seal() {
+    private Seal encryption() {
         return manifest.seal().orElseThrow();
     }
 
     private String recipients() {
-        return String.join(", ", seal().recipients());
+        return String.join(", ", encryption().recipients());
     }
 
     private OperatorException damaged(String why) {

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.security.MessageDigest;
 
-/// Counts and digests what is read through it.
+/// Counts and hashes the bytes that are read through it.
 public final class DigestingInput extends FilterInputStream {
     private final TransferListener listener;
     private final MessageDigest digest = Sha256.newDigest();
@@ -38,7 +38,7 @@ public final class DigestingInput extends FilterInputStream {
 
     @Override
     public long skip(long count) {
-        throw new UnsupportedOperationException("what is skipped is not digested");
+        throw new UnsupportedOperationException("skipped bytes would not be hashed");
     }
 
     @Override
@@ -50,7 +50,7 @@ public final class DigestingInput extends FilterInputStream {
         return bytes;
     }
 
-    /// Reads on to the end, then tells what all of it was.
+    /// Reads to the end of the stream and returns the digest of all bytes.
     public ContentDigest drain() throws IOException {
         var buffer = new byte[64 << 10];
         int read = read(buffer, 0, buffer.length);

@@ -172,7 +172,7 @@ public final class SnapshotUploader {
                 checked.raw(),
                 stored,
                 draft.recipients().any()
-                        ? Optional.of(KeyCheckValue.seal(draft.recipients(), draft.id()))
+                        ? Optional.of(KeyCheckValue.create(draft.recipients(), draft.id()))
                         : Optional.empty(),
                 new Auth(report.state().authEnabled(), report.state().authRevision()),
                 draft.toolVersion(),

@@ -17,19 +17,19 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The last revision of a lineage that is archived. A cluster that was set back while nobody
-/// archived may be far beyond it again, and shows by nothing else that its history is another.
+/// The last archived revision of a lineage, used to detect a rollback. A cluster that was rolled
+/// back while archiving was stopped may have passed this revision again, so only the content
+/// reveals the different history.
 ///
-/// @param before H of the revision before
-/// @param key of the chain
+/// @param before the chain hash of the preceding revision
 public record ArchiveEnd(ChainHash before, LogPosition last, ChainKey key) {
-    /// `mod_revision` of a `KeyValue`: a watch tells it of a deletion, and the store does not keep
-    /// it (`api/mvccpb/kv.proto`).
+    /// The protobuf tag of `KeyValue.mod_revision` (`api/mvccpb/kv.proto`). A watch sends this
+    /// field for a deletion, but etcd's backend does not store it.
     private static final int MOD_REVISION = 3 << 3;
 
-    /// @param key of the chain, as far as it is known here
-    /// @param file is made and deleted
-    /// @return empty where its segment is damaged or of another chain
+    /// @param key the chain key, or [ChainKey#NONE] if unknown
+    /// @param file a temporary file that this method creates and deletes
+    /// @return empty if the segment is corrupt or has a different chain key
     public static Optional<ArchiveEnd> of(
             ChangeLog log, LogCatalog.Entry newest, ChainKey key, Path file) throws IOException {
         var segment = newest.segment();
@@ -48,10 +48,10 @@ public record ArchiveEnd(ChainHash before, LogPosition last, ChainKey key) {
         }
     }
 
-    /// Whether a snapshot has the same changes there. One that does not reach so far, or was
-    /// compacted beyond, does not tell.
+    /// Returns whether a snapshot has different events at this revision. Returns false if the
+    /// snapshot ends earlier or has compacted the revision.
     ///
-    /// @param report of the same file
+    /// @param report the verification report of the same snapshot
     public boolean contradictedBy(SnapshotFile snapshot, SnapshotReport report)
             throws SnapshotException {
         long revision = last.revision();

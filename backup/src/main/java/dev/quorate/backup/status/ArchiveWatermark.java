@@ -9,15 +9,15 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// How far the archive had come when this manager last added to it, on its own disk: a store that
-/// was set back does not tell.
+/// The last revision that this manager archived. It is stored locally, because a store that was
+/// rolled back would not reveal the loss.
 ///
-/// @param revision the last one that the store has given back
-/// @param store the identity of its address; empty where an older program wrote it
+/// @param revision the last revision that passed the read-back check
+/// @param store the identity of the store address
 public record ArchiveWatermark(int format, String lineage, long revision, Optional<String> store) {
     private static final int FORMAT = 1;
 
-    /// Empty when nothing was archived from here, or what is known of it cannot be read.
+    /// Returns empty if nothing was archived from here or the file is corrupt.
     public static Optional<ArchiveWatermark> read(FileClusterState home) throws IOException {
         return read(SpoolState.directory(home));
     }
@@ -26,7 +26,7 @@ public record ArchiveWatermark(int format, String lineage, long revision, Option
         return file(spool).readIfValid();
     }
 
-    /// A store has given back a segment. Within a lineage its mark never goes back.
+    /// Records an uploaded segment. For the same lineage and store, the revision never decreases.
     public static void add(Path spool, String store, LocalSegment published) throws IOException {
         var here = published.lineage().text();
         var before = read(spool).filter(mark -> mark.lineage().equals(here) && mark.isOf(store));
@@ -36,12 +36,11 @@ public record ArchiveWatermark(int format, String lineage, long revision, Option
         }
     }
 
-    /// Whether it tells of the store with this identity: another one need not have come as far.
+    /// Returns whether this watermark applies to the store with the given identity.
     public boolean isOf(String identity) {
         return store.map(identity::equals).orElse(true);
     }
 
-    /// As the catalogue names it.
     public LineageId lineageId() {
         return new LineageId(lineage);
     }

@@ -11,17 +11,16 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 
-/// How far the archiver of a cluster was when it last said so, for other processes. It need not
-/// survive a power cut: the store has what counts.
+/// The last status that a cluster's archiver published for other processes. It is not synced to
+/// disk, because the store is the source of truth.
 ///
-/// @param at when it was written
-/// @param pid of the process that archives
-/// @param namespace in which the pid counts; empty where an older program wrote it
-/// @param state as [ArchiverStatus.State], in lower case; `failed` when it could not even begin
-/// @param currentAsOf everything that was acknowledged before is in the store
-/// @param usersChanged whether a change of users or roles is to have a snapshot yet; empty where an
-///   older program wrote it
-/// @param problem what keeps it from going on; empty when nothing does
+/// @param at when the heartbeat was written
+/// @param pid the archiver's process ID
+/// @param namespace the PID namespace of that process
+/// @param state the text of an [ArchiverStatus.State], or `failed` if the archiver could not start
+/// @param currentAsOf all writes acknowledged before this time are in the store
+/// @param usersChanged whether an auth change is waiting for a snapshot
+/// @param problem what is blocking the archiver, or an empty string
 public record ArchiverHeartbeat(
         int format,
         Instant at,
@@ -39,7 +38,8 @@ public record ArchiverHeartbeat(
         String problem) {
     private static final int FORMAT = 1;
 
-    /// It is written every few seconds; one that says nothing for so long does not run, or hangs.
+    /// The heartbeat is written every few seconds. If it is older than this, the archiver has
+    /// exited or hangs.
     private static final Duration FRESH = Duration.ofSeconds(10);
 
     private static final Set<String> NOT_FOLLOWING =
@@ -66,7 +66,7 @@ public record ArchiverHeartbeat(
                         status.problem().orElse("")));
     }
 
-    /// Says that no archiver could begin. What is known of the last one stays.
+    /// Records that the archiver could not start, preserving the last known progress.
     public static void trouble(FileClusterState home, String problem, Instant now)
             throws IOException {
         var last = read(home);
@@ -89,13 +89,13 @@ public record ArchiverHeartbeat(
                         problem));
     }
 
-    /// Empty when nothing was archived from here, or the note cannot be read.
+    /// Returns empty if no archiver has run here or the file is corrupt.
     public static Optional<ArchiverHeartbeat> read(FileClusterState home) throws IOException {
         return file(home).readIfValid();
     }
 
-    /// Whether an archiver runs that this is from. Of one in another container nothing but the time
-    /// tells.
+    /// Returns whether the archiver is still running. For a process in another PID namespace, only
+    /// the age of the heartbeat can be checked.
     public boolean running(Instant now) {
         return !state.equals(ArchiverStatus.State.ENDED.text())
                 && !state.equals("failed")
@@ -104,8 +104,8 @@ public record ArchiverHeartbeat(
                         || ProcessHandle.of(pid).filter(ProcessHandle::isAlive).isPresent());
     }
 
-    /// Whether it follows no member, since it waits for what tells where to go on, mostly the
-    /// store. What etcd compacts meanwhile is lost to the archive.
+    /// Returns whether a problem, usually with the store, keeps the archiver from starting its
+    /// watch. Revisions that etcd compacts in the meantime cannot be archived.
     public boolean stuck() {
         return NOT_FOLLOWING.contains(state) && !problem.isEmpty();
     }

@@ -9,24 +9,20 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/// How far the archiver is.
+/// The progress of a running archiver. Counters start at zero when the archiver starts.
 ///
-/// @param lineage empty until the store was read
-/// @param receivedRevision the last whole one that came from the cluster
-/// @param archivedRevision the last one that the store has given back
-/// @param clusterRevision of the cluster when it was last asked
-/// @param currentAsOf everything that was acknowledged before is in the store; empty until that is
-///   known
-/// @param spooledSegments that wait on this machine for the store
-/// @param receivedEvents since the archiver began
-/// @param connections to members that were made since then
-/// @param gaps that were recorded since then
-/// @param compactRevision up to which history was gone when that was last seen; empty before
-/// @param forks how often since then the cluster had another history than the archived one: each
-///   time another lineage was opened
-/// @param deliveries to the store since then
-/// @param usersChanged whether a change of users or roles is to have a snapshot yet
-/// @param problem what keeps it from going on, if anything does
+/// @param lineage empty until the store has been read
+/// @param receivedRevision the last complete revision received from the cluster
+/// @param archivedRevision the last revision that passed the read-back check
+/// @param clusterRevision the cluster's revision at the last poll
+/// @param currentAsOf all writes acknowledged before this time are in the store; empty if unknown
+/// @param spooledSegments the number of segments waiting for upload
+/// @param connections the number of watches opened
+/// @param gaps the gaps recorded by this archiver
+/// @param compactRevision the last observed compact revision, if any
+/// @param forks the number of lineages started after a rollback
+/// @param usersChanged whether an auth change is waiting for a snapshot
+/// @param problem what is blocking the archiver, if anything
 public record ArchiverStatus(
         State state,
         Optional<LineageId> lineage,
@@ -48,10 +44,10 @@ public record ArchiverStatus(
         gaps = List.copyOf(gaps);
     }
 
-    /// What the store has been brought.
+    /// Upload counters.
     ///
-    /// @param bytes of these segments
-    /// @param failures attempts that it did not take
+    /// @param bytes the total size of the uploaded segments
+    /// @param failures the number of failed attempts
     public record Deliveries(long segments, long bytes, long failures) {
         public static final Deliveries NONE = new Deliveries(0, 0, 0);
 
@@ -64,20 +60,20 @@ public record ArchiverStatus(
         }
     }
 
-    /// What it does just now.
+    /// The archiver's current activity.
     public enum State {
-        /// Finds out from the store where to go on.
+        /// Reading the store to find the resume point.
         STARTING,
-        /// Looks for a member to follow.
+        /// Looking for a member to watch.
         CONNECTING,
         FOLLOWING,
-        /// Takes a snapshot for a new chain to start from.
+        /// Taking the base snapshot for a new chain.
         TAKING_BASE,
-        /// Waits for the store: this machine keeps no more for it.
+        /// Paused until uploads free space in the spool.
         SPOOL_FULL,
         ENDED;
 
-        /// As it is shown and stored.
+        /// Returns the name that is displayed and stored.
         public String text() {
             return name().toLowerCase(Locale.ROOT).replace('_', ' ');
         }

@@ -18,34 +18,32 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// The keys with which this manager continues the chains of an encrypted log: it cannot read them
-/// from the store, where they lie for the recipients alone. Without its key a chain ends, and
-/// another begins with a snapshot.
+/// Stores the chain keys of an encrypted archive locally, because only the recipients can read them
+/// from the store. If a key is lost, a new chain starts from a snapshot.
 ///
-/// A key is in one file of each lineage: its hexadecimal text, then a line for each recipient.
+/// Each lineage has one file: the key in hexadecimal, then one line per recipient.
 public final class ChainKeys {
     private static final HexFormat HEX = HexFormat.of();
 
     private final Path directory;
     private final AgeRecipients recipients;
 
-    /// @param directory of this manager's own, mode 0700; made when it is needed
-    /// @param recipients for whom the log is encrypted; with none it is not
+    /// @param directory created on demand with mode 0700
+    /// @param recipients the age recipients, or none for an unencrypted archive
     public ChainKeys(Path directory, AgeRecipients recipients) {
         this.directory = directory;
         this.recipients = recipients;
     }
 
-    /// Those of a cluster that this manager knows.
+    /// Returns the chain keys of a managed cluster.
     public static ChainKeys of(Cluster cluster) throws IOException {
         return new ChainKeys(
                 directory(cluster.state()),
                 new AgeRecipients(cluster.spec().backup().recipients()));
     }
 
-    /// The keys that this manager has, whoever the recipients are by now; it makes none.
-    ///
-    /// @return that of a lineage, [ChainKey#NONE] where there is none or it cannot be read
+    /// Returns a lookup of the existing keys, regardless of the current recipients. It never
+    /// creates a key, and returns [ChainKey#NONE] for a missing or unreadable one.
     public static Function<LineageId, ChainKey> known(FileClusterState home) {
         return lineage -> {
             try {
@@ -56,8 +54,8 @@ public final class ChainKeys {
         };
     }
 
-    /// How segments of a lineage are encrypted. Whoever is a recipient no longer must not have the
-    /// key of what is written from now on: other recipients get another key.
+    /// Returns the encryption settings for a lineage. A change of recipients creates a new key, so
+    /// that a removed recipient does not know the key for later changes.
     public synchronized SegmentEncryption of(LineageId lineage) throws IOException {
         if (!recipients.any()) {
             return SegmentEncryption.NONE;

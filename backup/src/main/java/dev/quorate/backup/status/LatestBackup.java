@@ -18,18 +18,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// The last backup that this manager took of a cluster, on its own disk: for those who must not
-/// wait for a store. The store alone says what there is.
+/// The last backup that this manager took of a cluster, cached locally for callers that must not
+/// wait for the store. The store remains the source of truth.
 ///
-/// @param compactRevision up to which its history is gone; empty where an older program wrote it
-/// @param tookMillis from the choice of a member to the manifest; empty likewise
-/// @param location address and folder of the backup
-/// @param store the identity of that address; empty where an older program wrote it
-/// @param level that it was proven to when it was taken
-/// @param suspect whether a restore passes it over; empty where an older program wrote it
-/// @param before where it is suspect, the last one that is not
-/// @param elsewhere the last one in each other store that this manager used, newest first; these
-///   have no others
+/// @param tookMillis the time from selecting a member to uploading the manifest
+/// @param location the store address and the backup's folder
+/// @param store the identity of the store address
+/// @param level the verification level when the backup was taken
+/// @param suspect whether a restore skips this backup by default
+/// @param before the last backup that is not suspect, if this one is
+/// @param elsewhere the last backup in each other store, newest first, without nested entries
 public record LatestBackup(
         int format,
         String id,
@@ -46,7 +44,7 @@ public record LatestBackup(
         List<LatestBackup> elsewhere) {
     private static final int FORMAT = 1;
 
-    /// Nobody has more, and the file is to stay small.
+    /// Keeps the file small.
     private static final int STORES_MAX = 8;
 
     public LatestBackup {
@@ -55,7 +53,7 @@ public record LatestBackup(
         elsewhere = elsewhere == null ? List.of() : List.copyOf(elsewhere);
     }
 
-    /// @param folder below the address of the store
+    /// @param folder the backup's folder, relative to the store address
     public static void write(
             FileClusterState home,
             Manifest manifest,
@@ -114,7 +112,7 @@ public record LatestBackup(
                 List.of());
     }
 
-    /// The last one that this manager took into the store at an address.
+    /// Returns the last backup that this manager uploaded to a store.
     public static Optional<LatestBackup> in(FileClusterState home, StoreAddress address)
             throws IOException {
         return read(home).stream()
@@ -123,12 +121,12 @@ public record LatestBackup(
                 .findFirst();
     }
 
-    /// When it was in the store.
+    /// Returns when the upload finished.
     public Instant storedAt() {
         return takenAt.plusMillis(tookMillis.orElse(0L));
     }
 
-    /// The last one that a restore takes by itself.
+    /// Returns the last backup that a restore would select by default.
     public Optional<LatestBackup> choosable() {
         return suspect.orElse(false) ? before : Optional.of(this);
     }
@@ -138,16 +136,15 @@ public record LatestBackup(
                 .orElseGet(() -> location.startsWith(address + "/"));
     }
 
-    /// Empty when none was taken, or what is known of it cannot be read.
+    /// Returns empty if no backup was taken or the file is corrupt.
     public static Optional<LatestBackup> read(FileClusterState home) throws IOException {
         return file(home).readIfValid();
     }
 
-    /// Sees to it that a disk that is not mounted does not pass for a new store: its mount point is
-    /// an empty directory.
+    /// Prevents the empty mount point of an unmounted disk from being used as a new store.
     ///
-    /// @throws OperatorException when the last backup went to this address, and the cluster has no
-    ///   folder there any more
+    /// @throws OperatorException if the last backup went to this directory and the cluster's folder
+    ///   no longer exists
     public static void requireFolder(FileClusterState home, StoreAddress address)
             throws IOException {
         if (!(address instanceof StoreAddress.Directory(var root))
@@ -164,14 +161,11 @@ public record LatestBackup(
             throw new OperatorException(
                     Failure.STORE_UNREACHABLE,
                     ErrorCode.STORE_NOT_MOUNTED,
-                    "%s is not there, where backup %s was stored: its disk is not mounted, or"
-                                    .formatted(folder, lost.get().id())
-                            + " somebody deleted all backups",
+                    "%s is missing, although backup %s was stored there: the disk is not mounted, or all backups were deleted"
+                            .formatted(folder, lost.get().id()),
                     "Nothing was stored.",
-                    "mount it: findmnt -T %s shows what is there now; or, to begin anew: mkdir -m"
-                                    .formatted(root)
-                            + " 700 -p "
-                            + folder);
+                    "findmnt -T %s  # check the mount, and mount the disk if needed\nmkdir -m 700 -p %s  # only to start over with an empty repository"
+                            .formatted(root, folder));
         }
     }
 

@@ -20,19 +20,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// What the store had of a cluster when it was last asked, on the manager's own disk: for those who
-/// must not wait for a store. The store alone says what there is.
+/// A summary of a cluster's repository, cached locally for callers that must not wait for the
+/// store. The store remains the source of truth.
 ///
-/// @param at when it was asked
-/// @param newest the newest snapshot that can be chosen without asking anybody
-/// @param window the newest range of revisions that can be brought back
-/// @param proven how new what is proven to each level is, lowest first
-/// @param storedBytes that snapshots and archive take; empty where an older program wrote it
-/// @param restoreMillis how long it would take to bring the newest revision back, by what restores
-///   took here before; empty when none was like it
-/// @param loose whether no snapshot that can be chosen unasked leads to the newest archived
-///   changes; empty where an older program wrote it
-/// @param store the identity of its address; empty where an older program wrote it
+/// @param at when the repository was read
+/// @param newest the newest snapshot that may be selected automatically
+/// @param window the newest restorable range of revisions
+/// @param proven the most recent verification at each level, lowest level first
+/// @param storedBytes the total size of snapshots and segments
+/// @param restoreMillis the estimated time to restore the newest revision, based on earlier
+///   restores; empty if none was comparable
+/// @param loose whether the newest archived changes have no base snapshot that may be selected
+///   automatically
+/// @param store the identity of the store address
 public record RepositorySummary(
         int format,
         Instant at,
@@ -50,39 +50,39 @@ public record RepositorySummary(
         proven = proven == null ? List.of() : List.copyOf(proven);
     }
 
-    /// What is proven to a level or beyond.
+    /// Summarizes the snapshots that are verified at a level or higher.
     ///
-    /// @param takenAt of the newest of these snapshots
-    /// @param verifiedAt when the last of them was proven
+    /// @param takenAt when the newest of them was taken
+    /// @param verifiedAt when any of them was last verified at this level or higher
     public record Proven(String level, Instant takenAt, Instant verifiedAt) {}
 
-    /// @param level how much is proven of it
-    /// @param verifiedAt when that was proven
+    /// @param level the verification level
+    /// @param verifiedAt when the snapshot was last verified at that level
     public record Newest(
             String id, long revision, Instant takenAt, String level, Instant verifiedAt) {}
 
-    /// Revisions that cannot be brought back, though older ones can.
+    /// A range of revisions that cannot be restored, although older ones can.
     public record Hole(long firstRevision, long lastRevision, List<String> reasons) {
         public Hole {
             reasons = List.copyOf(reasons);
         }
 
-        /// Whether nobody needs those revisions any more, whatever else they are missing for.
+        /// Returns whether retention removed these revisions, regardless of other reasons.
         public boolean intended() {
             return reasons.contains(Gap.RETENTION);
         }
     }
 
-    /// @param start when its oldest snapshot was taken
-    /// @param end when its last revision had been received
-    /// @param gaps the holes of its lineage
+    /// @param start when the oldest snapshot of the window was taken
+    /// @param end when the last revision was received
+    /// @param gaps the missing ranges in the same lineage
     public record Window(
             Instant start, Instant end, long firstRevision, long lastRevision, List<Hole> gaps) {
         public Window {
             gaps = List.copyOf(gaps);
         }
 
-        /// How many revisions are missing that somebody may need.
+        /// Counts the missing revisions that retention did not remove.
         public long missingRevisions() {
             return gaps.stream()
                     .filter(gap -> !gap.intended())
@@ -91,8 +91,8 @@ public record RepositorySummary(
         }
     }
 
-    /// @param restore how long one of the newest revision would take, if that is known
-    /// @param store the identity of its address
+    /// @param restore the estimated time to restore the newest revision, if known
+    /// @param store the identity of the store address
     public static RepositorySummary of(
             Catalog catalogue,
             LogCatalog log,
@@ -119,16 +119,14 @@ public record RepositorySummary(
                 Optional.of(store));
     }
 
-    /// What was taken by a clock that ran ahead comes before what was taken since it is right
-    /// again.
-    ///
-    /// @param time when one was taken
+    /// Orders items by time, but ranks future times lowest, because they come from a clock that ran
+    /// ahead.
     public static <T> Comparator<T> newestAt(Instant now, Function<T, Instant> time) {
         return Comparator.<T, Boolean>comparing(one -> !time.apply(one).isAfter(now))
                 .thenComparing(time);
     }
 
-    /// Whether it tells what has become of a backup.
+    /// Returns whether this summary was read from the backup's store after the backup was uploaded.
     public boolean answersFor(LatestBackup backup) {
         return store.isPresent() && store.equals(backup.store()) && at.isAfter(backup.storedAt());
     }
@@ -139,7 +137,7 @@ public record RepositorySummary(
                 .isPresent();
     }
 
-    /// What others put there says of its size what they like.
+    /// Excludes untrusted backups, which can claim any size.
     private static long storedBytes(Catalog catalogue, LogCatalog log, VerifyingKey trusted) {
         return catalogue.backups().stream()
                         .filter(backup -> backup.signing().by(trusted))
@@ -210,7 +208,7 @@ public record RepositorySummary(
         file(home).createDirectory().write(this);
     }
 
-    /// Empty when nobody asked yet, or what was answered cannot be read.
+    /// Returns empty if the repository was never read or the file is corrupt.
     public static Optional<RepositorySummary> read(FileClusterState home) throws IOException {
         return file(home).readIfValid();
     }

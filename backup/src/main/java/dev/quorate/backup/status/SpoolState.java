@@ -10,14 +10,14 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 
-/// What waits on this machine for the store, as its files tell.
+/// The number and size of the segments that are waiting for upload, read from the spool directory.
 ///
-/// @param bytes of all the segments
+/// @param bytes the total size of the segments
 public record SpoolState(int segments, long bytes) {
     private static final String SEGMENT = ".qlog.zst";
     private static final String SEALED = SEGMENT + ".age";
 
-    /// Where the archiver of a cluster keeps its segments until the store has them.
+    /// Returns the spool directory of a cluster.
     public static Path directory(FileClusterState home) {
         return home.directory().resolve("spool");
     }
@@ -32,7 +32,7 @@ public record SpoolState(int segments, long bytes) {
         return new SpoolState(found.number, found.bytes);
     }
 
-    /// Counts them while an archiver is at work: what it has stored goes from under the walk.
+    /// Counts segments, tolerating files that a running archiver deletes during the walk.
     private static final class Segments extends SimpleFileVisitor<Path> {
         private int number;
         private long bytes;

@@ -1,4 +1,4 @@
-/// Backup and archive state that is cached locally, so that status never waits for a store.
+/// Caches backup and archive state locally, so that status commands never wait for a store.
 @NullMarked
 package dev.quorate.backup.status;
 

@@ -28,8 +28,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Random;
 
-/// A cluster that was set back while nobody archived may have more revisions than the archive by
-/// the time that a snapshot is taken of it.
+/// Tests detection of a cluster that was rolled back while archiving was stopped and has since
+/// passed the archived revision.
 class ArchiveEndTest {
     private static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
     private static final SigningKey KEY = SigningKey.create();
@@ -37,10 +37,10 @@ class ArchiveEndTest {
 
     @TempDir private Path root;
 
-    /// Deletions are among the changes of some of them.
+    /// Some seeds produce deletions.
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
-    void knowsWhetherASnapshotGoesOnFromIt(int seed) throws Exception {
+    void detectsWhetherSnapshotContinuesArchive(int seed) throws Exception {
         var cluster = written(new SmallEtcd(new Random(seed)), 20);
         var end = archived(cluster);
         var setBack = written(cluster.fork(15, new Random(seed + 100)), 20);
@@ -50,7 +50,7 @@ class ArchiveEndTest {
     }
 
     @Test
-    void aSnapshotThatWasCompactedBeyondDoesNotTell() throws Exception {
+    void snapshotCompactedPastRevisionDoesNotContradict() throws Exception {
         var cluster = written(new SmallEtcd(new Random(1)), 20);
         var end = archived(cluster);
         var setBack = written(cluster.fork(15, new Random(2)), 20);

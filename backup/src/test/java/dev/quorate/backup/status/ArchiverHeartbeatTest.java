@@ -12,7 +12,7 @@ import java.util.Optional;
 class ArchiverHeartbeatTest {
     private static final Instant NOON = Instant.parse("2026-01-02T12:00:00Z");
 
-    /// By a process with a pid that nobody has here.
+    /// Returns a heartbeat with a PID that does not exist here.
     private static ArchiverHeartbeat note(Optional<String> namespace) {
         return new ArchiverHeartbeat(
                 1,
@@ -32,7 +32,7 @@ class ArchiverHeartbeatTest {
     }
 
     @Test
-    void anArchiverInAnotherContainerRunsWhileItSaysSo() {
+    void archiverInAnotherPidNamespaceIsRunningWhileHeartbeatIsFresh() {
         var outside = note(Optional.of("pid:[1]"));
 
         assertThat(outside.running(NOON.plusSeconds(5))).isTrue();
@@ -40,7 +40,7 @@ class ArchiverHeartbeatTest {
     }
 
     @Test
-    void oneThatIsDeadHereRunsNoLonger() {
+    void exitedArchiverIsNotRunning() {
         assertThat(note(Optional.of(ProcessStart.namespace())).running(NOON)).isFalse();
         assertThat(note(Optional.empty()).running(NOON)).isFalse();
     }

@@ -25,7 +25,7 @@ class ChainKeysTest {
     }
 
     @Test
-    void theNextArchiverHasTheSameKey() throws Exception {
+    void reusesKeyAfterRestart() throws Exception {
         var first = of(ONE);
 
         assertThat(first.any()).isTrue();
@@ -40,7 +40,7 @@ class ChainKeysTest {
     }
 
     @Test
-    void whoIsARecipientNoLongerDoesNotHaveTheNextKey() throws Exception {
+    void createsNewKeyWhenRecipientsChange() throws Exception {
         var before = of(ONE);
 
         assertThat(of(new AgeRecipients(List.of("age1two"))).key()).isNotEqualTo(before.key());
@@ -48,7 +48,7 @@ class ChainKeysTest {
     }
 
     @Test
-    void aDamagedKeyIsReplaced() throws Exception {
+    void replacesCorruptKey() throws Exception {
         var before = of(ONE);
         var file = directory.resolve("chains").resolve(LINEAGE + ".key");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
@@ -59,7 +59,7 @@ class ChainKeysTest {
     }
 
     @Test
-    void withoutRecipientsNothingIsEncryptedOrKept() throws Exception {
+    void storesNoKeyWithoutRecipients() throws Exception {
         assertThat(of(AgeRecipients.NONE)).isEqualTo(SegmentEncryption.NONE);
         assertThat(directory.resolve("chains")).doesNotExist();
     }

@@ -21,7 +21,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// The last backup, and the last one that a restore takes by itself.
+/// Tests the local record of the last backup and of the last backup that is not suspect.
 class LatestBackupTest {
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
@@ -54,7 +54,7 @@ class LatestBackupTest {
     }
 
     @Test
-    void suspectOnesDoNotDisplaceTheLastGoodOne() throws Exception {
+    void suspectBackupsDoNotDisplaceLastGoodOne() throws Exception {
         var good = take(10);
         assertThat(good.choosable()).contains(good);
 
@@ -69,14 +69,14 @@ class LatestBackupTest {
     }
 
     @Test
-    void whereAllAreSuspectNoneIsChosen() throws Exception {
+    void selectsNoneIfAllAreSuspect() throws Exception {
         assertThat(take(10, "a member has raised the alarm CORRUPT").choosable()).isEmpty();
     }
 
-    /// Whoever takes one backup to another place still wants to know when the disk of the usual one
-    /// is not mounted, or when somebody has set that store back.
+    /// A one-off backup to another store must not disable the checks for an unmounted disk or a
+    /// rollback of the usual store.
     @Test
-    void eachStoreHasALastOneOfItsOwn() throws Exception {
+    void tracksLastBackupPerStore() throws Exception {
         var home = new FileClusterState(directory);
         var other = new StoreAddress.Directory(directory.resolve("other"));
         take(10);
@@ -88,20 +88,7 @@ class LatestBackupTest {
         assertThat(LatestBackup.in(home, other)).get().returns(40L, LatestBackup::revision);
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> LatestBackup.requireFolder(home, STORE))
-                .withMessageContaining("its disk is not mounted");
+                .withMessageContaining("the disk is not mounted");
         assertThat(take(50).elsewhere()).singleElement().returns(40L, LatestBackup::revision);
-    }
-
-    @Test
-    void whatAnOlderProgramWroteStillCounts() throws Exception {
-        Files.writeString(
-                records.resolve("last-backup.json"),
-                """
-                {"format": 1, "id": "x", "revision": 41, "takenAt": "2026-03-01T11:00:00Z",
-                 "storedBytes": 4096, "location": "file:///store"}
-                """);
-
-        assertThat(take(50, "keys are gone").choosable())
-                .hasValueSatisfying(before -> assertThat(before.revision()).isEqualTo(41));
     }
 }

@@ -23,7 +23,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// What is told of a store to those who do not ask it.
+/// Tests the locally cached summary of a repository.
 class RepositorySummaryTest {
     private static final SigningKey OURS = SigningKey.create();
     private static final Manifest MANIFEST =
@@ -60,7 +60,7 @@ class RepositorySummaryTest {
     }
 
     @Test
-    void aLookThatProvesLessMakesNoDrillNewer() {
+    void weakerVerificationDoesNotRefreshDrillTime() {
         var survey =
                 survey(
                         backup(
@@ -72,16 +72,16 @@ class RepositorySummaryTest {
         assertThat(survey.proven())
                 .extracting(Proven::level, Proven::verifiedAt)
                 .containsExactly(
-                        tuple("stored", day(60)),
-                        tuple("sound", day(60)),
-                        tuple("true", day(2)),
-                        tuple("drilled", day(1)));
+                        tuple("checksum", day(60)),
+                        tuple("structure", day(60)),
+                        tuple("hashkv", day(2)),
+                        tuple("restored", day(1)));
         assertThat(survey.newest()).get().extracting(Newest::verifiedAt).isEqualTo(day(1));
     }
 
-    /// It would hide for as long that no more are taken.
+    /// Otherwise it would hide, until that date, that backups have stopped.
     @Test
-    void aBackupOfAClockThatRanAheadIsNotTheNewest() {
+    void backupDatedInFutureIsNotNewest() {
         var later = DataLossHeuristicsTest.manifest(new Figures(day(200), 90, 10), List.of());
         var signing = new SignatureStatus.Signed(OURS.verifyingKey());
         var ahead = new Backup(later, signing, List.of(), false, true);
@@ -94,7 +94,7 @@ class RepositorySummaryTest {
     }
 
     @Test
-    void whatAStrangerSaysOfItsSizeCountsForNothing() {
+    void excludesUntrustedBackupsFromSize() {
         var planted = backup(SigningKey.create());
 
         assertThat(survey(backup(OURS), planted).storedBytes()).contains(MANIFEST.stored().bytes());

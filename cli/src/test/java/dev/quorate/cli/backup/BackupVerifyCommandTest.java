@@ -68,7 +68,8 @@ class BackupVerifyCommandTest {
         var spool = Files.createDirectories(directory.resolve("home/clusters/dev/spool"));
         assertThat(verify()).doesNotContain("cannot be restored");
 
-        Files.writeString(spool.resolve("late-base"), "00000000000000c1-aa\n1\n1\ncompacted\n");
+        Files.writeString(
+                spool.resolve("pending-snapshot"), "00000000000000c1-aa\n1\n1\ncompacted\n");
 
         assertThat(verify())
                 .contains(

@@ -411,7 +411,7 @@ class WhatToTypeNextTest {
 
         assertThat(run.exit()).isEqualTo(Failure.STORE_UNREACHABLE.exitCode());
         assertThat(run.err())
-                .contains("its disk is not mounted", "mkdir -m 700 -p " + home.store() + "/dev");
+                .contains("the disk is not mounted", "mkdir -m 700 -p " + home.store() + "/dev");
     }
 
     /// Without the option, the suggested command would use the cluster's configured store.

@@ -181,8 +181,8 @@ public final class SegmentFile {
             if (segment.seal().isEmpty()) {
                 return SegmentCursor.over(segment, ChainKey.NONE, unpacked(rest), channel);
             }
-            var sealed = ByteStreams.limit(rest, footerAt - bodyAt);
-            var body = unpacked(EncryptedBody.open(sealed, segment, identities));
+            var encrypted = ByteStreams.limit(rest, footerAt - bodyAt);
+            var body = unpacked(EncryptedBody.open(encrypted, segment, identities));
             return SegmentCursor.over(segment, EncryptedBody.key(body, segment), body, channel);
         } catch (IOException | RuntimeException e) {
             channel.close();

@@ -139,11 +139,11 @@ final class SegmentWriter {
                 0,
                 bodyBytes,
                 draft.before().hash(),
-                sealing.any() ? Optional.of(seal(draft)) : Optional.empty(),
+                sealing.any() ? Optional.of(encryptionHeader(draft)) : Optional.empty(),
                 key.verifyingKey());
     }
 
-    private EncryptionHeader seal(Draft draft) {
+    private EncryptionHeader encryptionHeader(Draft draft) {
         return new EncryptionHeader(
                 sealing.key().id(),
                 draft.beforeLast(),
