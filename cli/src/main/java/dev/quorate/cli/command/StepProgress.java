@@ -46,6 +46,7 @@ final class StepProgress implements OperationListener {
 
     @Override
     public void waiting(String reason) {
-        terminal.note("  … " + reason);
+        // Other reasons may start with a member's name, which must keep its case.
+        terminal.note("  … " + reason.replaceFirst("^waiting", "Waiting"));
     }
 }

@@ -166,7 +166,7 @@ class WhatToTypeNextTest {
         var again = goOn(shell.type("cluster", "status", "dev"));
 
         assertThat(again.exit()).as(again.err()).isEqualTo(5);
-        assertThat(again.err()).contains("'old'");
+        assertThat(again.err()).contains("\"old\"");
     }
 
     /// The incomplete cluster will store its own backups in a different location.
