@@ -6,6 +6,7 @@ import dev.quorate.cli.command.Environment;
 
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -21,7 +22,9 @@ import java.util.stream.Stream;
 /// Every command has complete help, and the reference page matches the help.
 class CommandDocumentationTest {
     private static final Path REFERENCE = Path.of("../docs/reference/cli.md");
-    private static final Path SOURCES = Path.of("src/main/java");
+
+    /// A word or a quoted string on a command line.
+    private static final Pattern WORD = Pattern.compile("'[^']*'|\"[^\"]*\"|\\S+");
 
     /// Separates the hand-written introduction from the generated text.
     private static final String MARKER =
@@ -35,10 +38,6 @@ class CommandDocumentationTest {
         return CommandReference.pages(ROOT)
                 .map(page -> Named.of(page.command().qualifiedName(), page));
     }
-
-    /// Matches a call of `ClusterOption.required()`, directly or through a base class.
-    private static final Pattern REQUIRES_CLUSTER =
-            Pattern.compile("\\.required\\(\\)|openForWriting\\(\\)|extends MemberProcessCommand");
 
     @Test
     void referenceIsCurrent() throws IOException {
@@ -88,17 +87,33 @@ class CommandDocumentationTest {
                 .anySatisfy(line -> assertThat(line).contains(page.command().qualifiedName()));
     }
 
+    /// Runs one of the command's examples without its cluster, in an empty state directory.
     @ParameterizedTest
     @MethodSource("pages")
-    void synopsisShowsWhetherTheClusterIsRequired(HelpPage page) throws IOException {
+    void synopsisShowsWhetherTheClusterIsRequired(HelpPage page, @TempDir Path directory) {
         if (page.command().findOption("-c") == null) {
             return;
         }
-        var source =
-                SOURCES.resolve(
-                        page.command().userObject().getClass().getName().replace('.', '/')
-                                + ".java");
-        var required = REQUIRES_CLUSTER.matcher(Files.readString(source)).find();
+        var name = page.command().qualifiedName();
+        var example =
+                page.examples().stream()
+                        .filter(line -> line.startsWith(name) && !line.contains("--store"))
+                        .findFirst()
+                        .orElse(name)
+                        .replaceAll(" [#|>] .*| -c \\S+", "")
+                        .replaceFirst("^(" + name + ") (prod|dev)\\b(?!-)", "$1");
+
+        var result =
+                new Shell(directory.resolve("state"))
+                        .type(
+                                WORD.matcher(example)
+                                        .results()
+                                        .skip(1)
+                                        .map(word -> word.group().replaceAll("['\"]", ""))
+                                        .toArray(String[]::new));
+
+        var required = result.err().contains("Missing required option: -c");
+        assertThat(result.exit()).as("%s: %s", example, result.err()).isEqualTo(required ? 2 : 5);
 
         assertThat(page.synopsis()).contains("-c NAME");
         assertThat(page.synopsis().contains("-c NAME]"))

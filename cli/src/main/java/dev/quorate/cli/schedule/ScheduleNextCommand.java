@@ -29,7 +29,7 @@ public final class ScheduleNextCommand extends BaseCommand {
     private static final int COUNT_MAX = 1_000;
 
     @Parameters(
-            paramLabel = "NAME",
+            paramLabel = "SCHEDULE",
             arity = "0..1",
             description = ScheduleCommand.NAME_HELP + " Default: all.")
     private @Nullable String name;

@@ -25,7 +25,7 @@ import java.io.IOException;
             "  quorate backup schedule pause drill -c prod --reason 'low disk space'"
         })
 public final class SchedulePauseCommand extends BaseCommand {
-    @Parameters(paramLabel = "NAME", description = ScheduleCommand.NAME_HELP)
+    @Parameters(paramLabel = "SCHEDULE", description = ScheduleCommand.NAME_HELP)
     private String name = "";
 
     @Option(

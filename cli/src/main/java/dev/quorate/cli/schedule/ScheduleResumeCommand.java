@@ -22,7 +22,7 @@ import java.io.IOException;
             "  quorate backup schedule resume drill -c prod"
         })
 public final class ScheduleResumeCommand extends BaseCommand {
-    @Parameters(paramLabel = "NAME", description = ScheduleCommand.NAME_HELP)
+    @Parameters(paramLabel = "SCHEDULE", description = ScheduleCommand.NAME_HELP)
     private String name = "";
 
     @Mixin private ClusterOption option;

@@ -26,7 +26,7 @@ import java.io.IOException;
             "  quorate backup schedule run snapshot -c prod --wait"
         })
 public final class ScheduleRunCommand extends BaseCommand {
-    @Parameters(paramLabel = "NAME", description = ScheduleCommand.NAME_HELP)
+    @Parameters(paramLabel = "SCHEDULE", description = ScheduleCommand.NAME_HELP)
     private String name = "";
 
     @Mixin private ClusterOption option;
