@@ -31,21 +31,21 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.function.Consumer;
 
-/// Thirty disturbances and more in which nothing is lost: nobody is replaced.
+/// Tests that faults without data loss never cause a member to be replaced.
 @Tag("full")
 class BenignIT {
     private static final long SEED = 20_261_124;
 
-    /// Each way, less than an election takes.
+    /// One-way delay, shorter than the election timeout.
     private static final Duration SLOWLY = Duration.ofMillis(150);
 
-    /// How long etcd waits for a leader at the least, unless it is told otherwise.
+    /// etcd's default election timeout.
     private static final Duration ELECTION = Duration.ofSeconds(1);
 
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
-    /// What disturbs, and does no harm. A member is started six times within an hour, so that is
-    /// how often one may end here.
+    /// Harmless faults and how often each is injected. The counts respect the daemon's limit of six
+    /// restarts per member and hour.
     private enum Disturbance {
         MEMBER_FROZEN(4),
         MAJORITY_FROZEN(4),
@@ -66,7 +66,7 @@ class BenignIT {
         }
     }
 
-    /// How a member may lose the others, or they it, while each of them goes on.
+    /// Network faults between running members.
     private enum Rift {
         ALONE,
         DEAF,
@@ -79,7 +79,7 @@ class BenignIT {
     private int victims;
 
     @Test
-    void thirtyDisturbancesChangeNoMembership() throws Exception {
+    void thirtyFaultsCauseNoMembershipChange() throws Exception {
         var watched = Watched.create(quorate, "benign");
         daemon = watched.daemon();
         watched.awaitWatch(daemon().pid());
@@ -90,7 +90,7 @@ class BenignIT {
             kinds.addAll(Collections.nCopies(kind.times, kind));
         }
         Collections.shuffle(kinds, random);
-        // Last, since it takes the starts that a member has within the hour.
+        // Full disks come last because they use up a member's hourly restarts.
         kinds.sort(Comparator.comparing(Disturbance.DISK_FULL::equals));
         assertThat(kinds).hasSize(30);
         try (var writer = Writer.to(watched.cluster())) {
@@ -101,7 +101,7 @@ class BenignIT {
             }
             writer.awaitProgress();
             System.out.printf(
-                    "%d disturbances: the writer's longest gap %d ms, %d writes acknowledged%n",
+                    "%d faults: longest write gap %d ms, %d writes acknowledged%n",
                     kinds.size(), writer.longestGap().toMillis(), writer.acknowledged());
             writer.verifyAllPresent(watched.cluster());
         }
@@ -109,8 +109,8 @@ class BenignIT {
     }
 
     @Test
-    void membersThatLoseEachOtherAreNotReplaced() throws Exception {
-        var watched = Watched.create(quorate, "rifts");
+    void partitionedMembersAreNotReplaced() throws Exception {
+        var watched = Watched.create(quorate, "partitions");
         watched.awaitWatch(watched.daemon().pid());
         var ids = ManagedCluster.each(watched.status(), "id");
         var random = new Random(SEED);
@@ -132,7 +132,7 @@ class BenignIT {
             watched.awaitWhole();
             assertThat(ManagedCluster.each(watched.status(), "id")).isEqualTo(ids);
             System.out.printf(
-                    "%d rifts: the writer's longest gap %d ms, %d writes acknowledged%n",
+                    "%d partitions: longest write gap %d ms, %d writes acknowledged%n",
                     2 * Rift.values().length,
                     writer.longestGap().toMillis(),
                     writer.acknowledged());
@@ -176,10 +176,10 @@ class BenignIT {
         }
     }
 
-    /// No grace is over sooner, no start is due later, and what was done before does not count
+    /// A clock jump must not shorten a grace period, delay a restart, or count earlier restarts
     /// twice.
     @Test
-    void aClockThatIsSetCostsNobodyItsPlace() throws Exception {
+    void clockJumpsCauseNoReplacement() throws Exception {
         var watched = Watched.create(quorate, "clocks");
         var file = watched.cluster().directory().resolve("cluster.yaml");
         Files.writeString(file, Files.readString(file).replace("dataLost: 1s", "dataLost: 1h"));
@@ -194,15 +194,15 @@ class BenignIT {
                 var process = watched.cluster().process(lost);
                 var data = watched.cluster().dataDirectory(lost).resolve("member");
                 var away = quorate.home().resolve("away");
-                // In this order nothing is left that could be started in between.
+                // Move the data first, so that the daemon cannot restart the member in between.
                 Files.move(data, away);
                 process.kill();
                 awaitGrace(watched);
                 var started = watched.stepsDone("start ");
                 clock.set(Duration.ofHours(hours));
-                // The daemon starts it, and then has to decide about the other anew.
+                // Restarting a second member makes the daemon reevaluate the first.
                 watched.cluster().process(hosts.get(victims % hosts.size())).kill();
-                Awaitility.await("a start")
+                Awaitility.await("a restart")
                         .atMost(Duration.ofMinutes(3))
                         .until(() -> watched.stepsDone("start ") > started);
                 awaitGrace(watched);
@@ -215,16 +215,16 @@ class BenignIT {
         assertNoMembershipChange(watched);
     }
 
-    /// Waits until the daemon gives a member that is lost its time.
+    /// Waits until the daemon reports a grace period for the member with missing data.
     private static void awaitGrace(Watched watched) {
         watched.awaitDecision(
-                "a grace",
+                "a grace period",
                 decision -> decision.path("reason").asString("").contains("after a grace period"));
     }
 
-    /// A vote may be split and taken again, so that terms are counted from below alone.
+    /// Split votes add terms, so the number of elections has only a lower bound.
     @Test
-    void aLeaderThatIsKilledTwentyTimesCostsAnElectionEachTime() throws Exception {
+    void killingLeaderTwentyTimesCausesOnlyElections() throws Exception {
         var watched = Watched.create(quorate, "leaders");
         watched.awaitWatch(watched.daemon().pid());
         var ids = ManagedCluster.each(watched.status(), "id");
@@ -239,7 +239,7 @@ class BenignIT {
             watched.awaitWhole();
             var elections = raftTerm(watched) - before;
             System.out.printf(
-                    "20 leaders killed: %d elections, the writer's longest gap %d ms%n",
+                    "20 leaders killed: %d elections, longest write gap %d ms%n",
                     elections, writer.longestGap().toMillis());
             assertThat(elections).isGreaterThanOrEqualTo(20);
             assertThat(writer.longestGap()).isLessThan(ELECTION.multipliedBy(5));
@@ -299,7 +299,7 @@ class BenignIT {
         }
     }
 
-    /// Between the manager and the members: these go on among themselves.
+    /// Injects a fault between Quorate and the members. Peer traffic is unaffected.
     private static void disturbLinks(Watched watched, Consumer<List<Relay>> trouble, Random random)
             throws Exception {
         try (var links = Links.to(watched.cluster())) {
@@ -324,12 +324,12 @@ class BenignIT {
 
     private static void freezeInstead(Disturbance kind, MemberProcess member, Random random)
             throws Exception {
-        System.out.printf("%s: this machine does not let us, a member is frozen instead%n", kind);
+        System.out.printf("%s is not supported on this machine; freezing a member instead%n", kind);
         freeze(List.of(member.pid()), random);
     }
 
     private RunningCommand daemon() {
-        return Objects.requireNonNull(daemon, "begun first");
+        return Objects.requireNonNull(daemon, "the daemon was not started");
     }
 
     private static void freeze(List<Long> pids, Random random) throws Exception {
@@ -342,7 +342,7 @@ class BenignIT {
         }
     }
 
-    /// For longer than lost data would be given.
+    /// Waits longer than the grace period for lost data.
     private static void outlastGrace(Random random) {
         var until =
                 System.nanoTime() + Watched.GRACE.plusMillis(500 + random.nextInt(6_000)).toNanos();

@@ -30,9 +30,9 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
 
-/// Whatever can happen to members, disks and daemons happens in a seeded order, while a writer
-/// counts: no acknowledged write is lost, nobody is replaced who lost nothing, and in the end the
-/// cluster is whole.
+/// Injects member, disk and daemon faults in a seeded order while a client writes. No acknowledged
+/// write may be lost, only members that lost data may be replaced, and the cluster must end up
+/// healthy.
 @Tag("full")
 class ChaosIT {
     private static final long SEED = 20_261_124;
@@ -41,7 +41,6 @@ class ChaosIT {
 
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
-    /// What happens.
     private enum Fault {
         KILL,
         KILL_ALL,
@@ -55,9 +54,9 @@ class ChaosIT {
         LINKS_CUT
     }
 
-    /// One of each, in the order of the seed: what costs much time is left to the long one.
+    /// Injects each fast fault once. The long run covers the slow faults.
     @Test
-    void aSeededStormLosesNothing() throws Exception {
+    void shortRunLosesNoWrites() throws Exception {
         var faults =
                 new ArrayList<>(
                         List.of(
@@ -72,7 +71,7 @@ class ChaosIT {
     }
 
     @Test
-    void aLongStormLosesNothing() throws Exception {
+    void longRunLosesNoWrites() throws Exception {
         var seed = Long.getLong("chaos.seed", SEED + 1);
         var random = new Random(seed);
         var end = System.nanoTime() + LONG.toNanos();
@@ -81,7 +80,7 @@ class ChaosIT {
             faults.remove(Fault.FULL_DISK);
         }
         Collections.shuffle(faults, random);
-        // Each once, and then as it comes.
+        // Each fault once, then random faults until the time is up.
         new Storm(Watched.create(quorate, "tempest"), seed)
                 .rage(
                         Stream.concat(
@@ -92,7 +91,7 @@ class ChaosIT {
                                 .iterator());
     }
 
-    /// One run: the same seed has the same faults in the same order.
+    /// One chaos run. The seed determines the faults and their order.
     private static final class Storm {
         private final Watched watched;
         private final long seed;
@@ -109,7 +108,7 @@ class ChaosIT {
         }
 
         void rage(Iterator<Fault> faults) throws Exception {
-            System.out.println("storm of seed " + seed);
+            System.out.println("chaos seed " + seed);
             watched.awaitWatch(daemon.pid());
             try (var writer = Writer.to(watched.cluster())) {
                 while (faults.hasNext()) {
@@ -120,7 +119,7 @@ class ChaosIT {
                 watched.awaitWholeWithHelp();
                 writer.awaitProgress();
                 System.out.printf(
-                        "storm of seed %d: %s; %d writes acknowledged, %d without an answer, the"
+                        "chaos seed %d: %s; %d writes acknowledged, %d with unknown outcome,"
                                 + " longest gap %d ms%n",
                         seed,
                         fired,
@@ -129,7 +128,7 @@ class ChaosIT {
                         writer.longestGap().toMillis());
                 writer.verifyAllPresent(watched.cluster());
                 assertThat(fired.values().stream().mapToInt(count -> count).sum())
-                        .as("faults: a storm without any proves nothing")
+                        .as("injected faults")
                         .isGreaterThanOrEqualTo(5);
                 assertThat(writer.acknowledged()).isGreaterThanOrEqualTo(50);
             }
@@ -157,7 +156,7 @@ class ChaosIT {
                     var disk = new Disk(watched.cluster(), victim.path("host").asString());
                     var older = disk.copy();
                     var before = writer.acknowledged();
-                    Awaitility.await("writes that the copy does not have")
+                    Awaitility.await("writes newer than the copy")
                             .atMost(Duration.ofMinutes(1))
                             .until(() -> writer.acknowledged() >= before + WRITES_UNSEEN);
                     disk.setBackTo(older);
@@ -168,7 +167,7 @@ class ChaosIT {
             }
         }
 
-        /// From the other members, not from its clients and the manager.
+        /// Partitions a member from its peers. Clients and Quorate can still reach it.
         private void cutOff(String host) throws Exception {
             try (var links = PeerLinks.among(watched.cluster())) {
                 watched.awaitWholeWithHelp();
@@ -182,7 +181,7 @@ class ChaosIT {
             }
         }
 
-        /// Loses its data only when all others have theirs: more would be a lost quorum.
+        /// Picks a member once all are healthy, because a second data loss would lose quorum.
         private JsonNode oneOfThree() {
             watched.awaitWholeWithHelp();
             return watched.status().path("members").path(random.nextInt(3));
@@ -194,7 +193,7 @@ class ChaosIT {
         }
 
         private MemberProcess any() {
-            Awaitility.await("a member that runs")
+            Awaitility.await("a running member")
                     .atMost(Duration.ofMinutes(1))
                     .until(() -> {
                         if (watched.cluster().memberProcesses().isEmpty()) {
@@ -216,7 +215,7 @@ class ChaosIT {
             }
         }
 
-        /// A backup without a store fails and leaves nothing; with it again, it is whole.
+        /// Checks that a backup fails while the store is unavailable and succeeds afterwards.
         private void storeAway() throws Exception {
             var store = watched.quorate().home().resolve("store");
             var away = store.resolveSibling("store-away");

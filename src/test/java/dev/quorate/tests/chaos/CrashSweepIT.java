@@ -20,10 +20,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 
-/// Every operation dies between an effect and its line in the journal, or between a line and the
-/// next decision; asked for again, it arrives where it would have arrived: nothing is there twice,
-/// nobody is left over. Commands that are killed from outside, at any moment, are in the packages
-/// of what they do.
+/// Crashes each operation between an effect and its journal entry, or between an entry and the next
+/// decision. Repeating the operation must complete it, with no duplicate steps or orphaned members.
+/// Tests that kill real processes are in the package of each command.
 class CrashSweepIT {
     private static final long SEED = 20_261_124;
 
@@ -37,7 +36,7 @@ class CrashSweepIT {
                             Operation.RESTORE,
                             new int[] {2, 20}));
 
-    /// More lines than any operation writes.
+    /// An upper bound for the journal lines of any operation.
     private static final int LINES_MAX = 60;
 
     @RegisterExtension private static final Quorate QUORATE = Quorate.forTheClass();
@@ -51,7 +50,7 @@ class CrashSweepIT {
     }
 
     @Test
-    void everyOperationArrivesAfterItDiedAtSeededPoints() throws Exception {
+    void operationsRecoverFromCrashAtSampledPoints() throws Exception {
         var random = new Random(SEED);
         var left = new EnumMap<Operation, Deque<Integer>>(Operation.class);
         for (var operation : POINTS.keySet()) {
@@ -68,7 +67,7 @@ class CrashSweepIT {
                 var next = Objects.requireNonNull(left.get(operation));
                 var point = next.remove();
                 assertThat(sweep.dies(operation, point))
-                        .as("%s comes to point %d", operation, point)
+                        .as("%s reaches point %d", operation, point)
                         .isTrue();
                 points++;
                 if (next.isEmpty()) {
@@ -82,13 +81,13 @@ class CrashSweepIT {
     @Tag("full")
     @ParameterizedTest
     @EnumSource
-    void everyOperationArrivesWhereverItDied(Operation operation) throws Exception {
+    void operationRecoversFromCrashAtEveryPoint(Operation operation) throws Exception {
         var point = 0;
         while (sweep.dies(operation, point)) {
             point++;
-            assertThat(point).as("%s ends", operation).isLessThan(LINES_MAX);
+            assertThat(point).as("journal lines of %s", operation).isLessThan(LINES_MAX);
         }
-        System.out.printf("crash sweep: %s died at each of %d points%n", operation, point);
+        System.out.printf("crash sweep: %s crashed at each of %d points%n", operation, point);
         assertThat(point).isGreaterThanOrEqualTo(operation == Operation.BACKUP ? 2 : 7);
     }
 }

@@ -4,24 +4,26 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.function.BooleanSupplier;
 
-/// A clock that whoever looks at it can die of. A command looks at it before each decision, and
-/// after each effect before that is written down: the moments at which a crash hurts most.
+/// A clock that simulates a crash of its caller. Commands read the clock before each decision and
+/// between each effect and its journal entry, which are the most dangerous points for a crash.
 ///
-/// Only the thread that made the clock dies, and it stays dead: what it does on its way out looks
-/// in vain.
+/// Only the thread that created the clock crashes. Its later reads also throw, so cleanup code
+/// cannot record anything.
 final class MortalClock implements InstantSource {
     private final InstantSource time;
     private final BooleanSupplier moment;
     private final Thread mortal = Thread.currentThread();
     private boolean dead;
 
-    /// Not an exception: nothing that a command does about failures is done about its end.
+    /// An `Error`, so that the command's exception handling does not run.
     static final class Died extends Error {
         private static final long serialVersionUID = 1;
     }
 
-    /// @param time while it lives
-    /// @param moment whether it is to die now
+    /// Creates a clock.
+    ///
+    /// @param time the underlying clock
+    /// @param moment returns true when the caller should crash
     MortalClock(InstantSource time, BooleanSupplier moment) {
         this.time = time;
         this.moment = moment;

@@ -30,17 +30,17 @@ import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/// Operations that die at a line of their journal and are then asked for again.
+/// Crashes operations at a given journal line and then repeats them.
 final class Sweep {
     static final String VERSION = "3.6.16";
     private static final Duration DEADLINE = Duration.ofMinutes(2);
     private static final int HEALS_PER_DAY = 24;
     private static final Duration ASK_AGAIN = Duration.ofSeconds(1);
 
-    /// How a command ends that met members which were too busy to look well or to answer in time.
+    /// Exit codes that a command may return when members respond slowly on a busy machine.
     private static final Set<Integer> PASSING =
             Set.of(
-                    3, // a backup that not every member could be compared with
+                    3, // a backup that could not be verified against every member
                     Failure.REFUSED.exitCode(),
                     Failure.CLUSTER_UNREACHABLE.exitCode(),
                     Failure.TIMED_OUT.exitCode());
@@ -51,7 +51,7 @@ final class Sweep {
     private int heals;
     private String healed = "";
 
-    /// The operations of a cluster, each of which can die anywhere.
+    /// The operations under test.
     enum Operation {
         CREATE,
         REPLACE,
@@ -67,14 +67,14 @@ final class Sweep {
         this.here = new InProcess(quorate.home());
     }
 
-    /// A cluster for each kind of operation that needs one that stands.
+    /// Creates and backs up the cluster that the operations share.
     void prepare() throws Exception {
         done("cluster", "create", "standing", "--local", "3", "--etcd-version", VERSION);
         done("backup", "now", "-c", "standing");
     }
 
-    /// More replacements within a day are not asked for by a specification, so that a cluster that
-    /// has had them all is followed by a new one.
+    /// Creates a new cluster whenever the previous one has reached the highest daily replacement
+    /// limit that a spec allows.
     private void prepareHealing() throws Exception {
         if (heals++ % HEALS_PER_DAY != 0) {
             return;
@@ -101,7 +101,7 @@ final class Sweep {
         done(here, command);
     }
 
-    /// A busy machine may make a member look unwell: a person asks again. Any other failure is one.
+    /// Runs a command, retrying only the failures that a busy machine can cause.
     private static void done(InProcess here, String... command) {
         var until = System.nanoTime() + DEADLINE.toNanos();
         var last = here.run(command);
@@ -112,14 +112,14 @@ final class Sweep {
         last.expect(0);
     }
 
-    /// Lets an operation die at this point, asks for it again, and looks at what came of it.
+    /// Crashes an operation at a point, repeats it and checks the result.
     ///
-    /// @param point a line of its journal; for a backup, which has none, a look at the clock
-    /// @return false when it did all that was asked, by itself, before it came to that point
+    /// @param point a journal line, or a clock read for backups, which have no journal
+    /// @return false if the operation completed before that point
     boolean dies(Operation operation, int point) throws Exception {
-        var at = "%s died at %d".formatted(operation, point);
+        var at = "%s crashed at %d".formatted(operation, point);
         var died = dies(operation, at, point);
-        // Hundreds of members leave more than a small disk holds.
+        // The quarantined data of hundreds of members would fill a small disk.
         cluster("standing").deleteAsides();
         cluster(healed).deleteAsides();
         return died;
@@ -138,7 +138,7 @@ final class Sweep {
     }
 
     private boolean creates(String at, int point) throws Exception {
-        var name = "founded-" + ++clusters;
+        var name = "created-" + ++clusters;
         var died =
                 diesOrEnds(
                         name,
@@ -237,7 +237,7 @@ final class Sweep {
         return died;
     }
 
-    /// Does what a daemon does, until the cluster is whole without the victim.
+    /// Runs the daemon's reconciler until the victim is replaced and the cluster is healthy.
     private void watch(InstantSource clock, JsonNode victim) throws Exception {
         var home = StateDirectory.open(quorate.home());
         var releases = new EtcdReleases(Machine.current(), Clock.systemUTC());
@@ -248,7 +248,7 @@ final class Sweep {
                         alone(),
                         version -> releases.obtain(version, _ -> {}))) {
             while (!healed(victim)) {
-                assertThat(System.nanoTime()).as("healed in time").isLessThan(until);
+                assertThat(System.nanoTime()).as("repaired before the timeout").isLessThan(until);
                 LockSupport.parkNanos(Math.min(watcher.round().toNanos(), 200_000_000));
             }
         }
@@ -279,7 +279,7 @@ final class Sweep {
                 && closed(healed);
     }
 
-    /// Whether no operation was left in the middle.
+    /// Returns whether no operation is in progress.
     private boolean closed(String name) {
         try {
             return StateDirectory.open(quorate.home())
@@ -299,7 +299,7 @@ final class Sweep {
         if (died) {
             done(command);
         } else {
-            assertThat(closed(name)).as("%s has ended", List.of(command)).isTrue();
+            assertThat(closed(name)).as("%s completed", List.of(command)).isTrue();
         }
         return died;
     }
@@ -328,7 +328,7 @@ final class Sweep {
 
     private JsonNode expectWhole(String at, String name, int voters) throws IOException {
         var status =
-                Awaitility.await(at + ": " + name + " is whole")
+                Awaitility.await(at + ": " + name + " is healthy")
                         .atMost(DEADLINE)
                         .pollInSameThread()
                         .pollDelay(Duration.ZERO)
@@ -343,7 +343,7 @@ final class Sweep {
         return status;
     }
 
-    /// The two others are who they were: nobody was replaced for the one failure but the victim.
+    /// Asserts that only the victim was replaced.
     private static void expectReplaced(
             String at, JsonNode before, JsonNode victim, JsonNode after) {
         var others = new ArrayList<>(ManagedCluster.each(before, "id"));

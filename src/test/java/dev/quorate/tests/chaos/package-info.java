@@ -1,5 +1,4 @@
-/// Commands, daemons and members that end in the middle of whatever they do, on clusters of real
-/// members.
+/// Fault injection tests that crash commands, daemons and members of real clusters.
 @NullMarked
 package dev.quorate.tests.chaos;
 

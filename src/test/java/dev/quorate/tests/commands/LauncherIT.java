@@ -21,20 +21,20 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/// `bin/quorate` from a checkout and from a package.
+/// Tests `bin/quorate` in a checkout and in a package.
 class LauncherIT {
     private static final Path ROOT = Path.of(System.getProperty("quorate.root"));
     private static final Path CLI = ROOT.resolve("cli");
     private static final String VERSION = "quorate \\d+\\.\\d+\\.\\d+(-\\w+)?\\R";
 
-    /// The build of a checkout takes minutes where other tests and a slow machine are beside it.
+    /// Building a checkout takes minutes on a busy machine.
     private static final long DEADLINE_SECONDS = 600;
 
     @TempDir private Path directory;
 
     private Path packaged;
 
-    /// The layout that `-Pdist` packs, with links in the place of the jars.
+    /// Creates the layout of `-Pdist`, with symbolic links to the jars.
     @BeforeEach
     void unpack() throws IOException {
         packaged = directory.resolve("a package");
@@ -52,18 +52,17 @@ class LauncherIT {
     }
 
     @Test
-    void runsFromTheCheckout() throws Exception {
+    void runsFromCheckout() throws Exception {
         var run = run(CLI.resolve("bin/quorate"), Map.of(), "--version");
 
         assertThat(run.exitCode()).isZero();
         assertThat(run.out()).matches(VERSION);
     }
 
-    /// The first thing that a new user does. Whatever the build of the tests leaves behind is
-    /// missing there, and so are the options with which that runs Maven.
+    /// Simulates a new user, who has neither the test build's output nor its Maven options.
     @Tag("full")
     @Test
-    void buildsACheckoutThatWasNeverBuilt() throws Exception {
+    void buildsFreshCheckout() throws Exception {
         var checkout = directory.resolve("a checkout");
         copySources(ROOT, checkout);
 
@@ -90,7 +89,7 @@ class LauncherIT {
 
     @Test
     @Tag("full")
-    void runsFromAPackageAndThroughALink() throws Exception {
+    void runsFromPackageThroughSymlink() throws Exception {
         Path link =
                 Files.createSymbolicLink(directory.resolve("q"), packaged.resolve("bin/quorate"));
 
@@ -102,7 +101,7 @@ class LauncherIT {
 
     @Test
     @Tag("full")
-    void preparesItsStartUpCacheOnceAndThenKeepsSilent() throws Exception {
+    void createsStartupCacheOnlyOnce() throws Exception {
         var first = run(packaged.resolve("bin/quorate"), Map.of(), "--version");
         var second = run(packaged.resolve("bin/quorate"), Map.of(), "--version");
 
@@ -113,7 +112,7 @@ class LauncherIT {
 
     @Test
     @Tag("full")
-    void aDamagedStartUpCacheCostsNothingButTime() throws Exception {
+    void ignoresCorruptStartupCache() throws Exception {
         run(packaged.resolve("bin/quorate"), Map.of(), "--version");
         Files.writeString(caches().getFirst(), "not a cache");
 
@@ -124,20 +123,20 @@ class LauncherIT {
         assertThat(run.err()).isEmpty();
     }
 
-    /// Commands have a stand-in for a cluster beside them while they train, and another process
-    /// makes the cache out of it.
+    /// Creating the cache involves several processes: the training run, a fake cluster and the
+    /// cache writer.
     @ParameterizedTest
     @ValueSource(strings = {"TERM", "INT"})
     @Tag("full")
-    void whoDoesNotWaitForTheStartUpCacheLeavesNothingRunning(String signal) throws Exception {
+    void interruptingStartupCacheCreationLeavesNoProcesses(String signal) throws Exception {
         var err = directory.resolve("err");
         var launcher = packaged.resolve("bin/quorate").toString();
         var process =
-                // Tests that a shell runs in the background ignore SIGINT, and so would this.
+                // Background jobs of a shell ignore SIGINT, and child processes inherit that.
                 new ProcessBuilder("env", "--default-signal=INT", launcher, "cluster", "list")
                         .redirectError(err.toFile())
                         .start();
-        Awaitility.await("the training and its stand-in for a cluster")
+        Awaitility.await("the training run and its fake cluster")
                 .atMost(Duration.ofSeconds(DEADLINE_SECONDS))
                 .until(() -> trainers() >= 2);
 
@@ -145,7 +144,9 @@ class LauncherIT {
 
         assertThat(process.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
         assertThat(process.exitValue()).isEqualTo(signal.equals("INT") ? 130 : 143);
-        Awaitility.await("their end").atMost(Duration.ofSeconds(10)).until(() -> trainers() == 0);
+        Awaitility.await("exit of the training processes")
+                .atMost(Duration.ofSeconds(10))
+                .until(() -> trainers() == 0);
         assertThat(caches()).isEmpty();
         assertThat(err).content().contains("startup cache");
     }
@@ -166,7 +167,7 @@ class LauncherIT {
 
     @Test
     @Tag("full")
-    void aCollectorOfOnesOwnReplacesTheUsualOne() throws Exception {
+    void customGarbageCollectorOverridesDefault() throws Exception {
         var environment = Map.of("QUORATE_JAVA_OPTS", "-Xmx300m -XX:+UseParallelGC");
 
         var run = run(packaged.resolve("bin/quorate"), environment, "--version");
@@ -176,7 +177,7 @@ class LauncherIT {
     }
 
     @Test
-    void aJdkThatIsNoneIsNamedWithAWayOut() throws Exception {
+    void reportsInvalidJdkWithRemedy() throws Exception {
         var environment = Map.of("QUORATE_JDK", directory.toString());
 
         var run = run(packaged.resolve("bin/quorate"), environment, "--version");
@@ -187,7 +188,7 @@ class LauncherIT {
     }
 
     @Test
-    void aLonelyLauncherSaysWhatItMisses() throws Exception {
+    void reportsMissingJar() throws Exception {
         try (Stream<Path> jars = Files.list(packaged.resolve("lib"))) {
             for (Path jar : jars.toList()) {
                 Files.delete(jar);

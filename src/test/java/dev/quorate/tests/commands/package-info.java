@@ -1,4 +1,4 @@
-/// The program as a person starts it: the launcher, and what it prints and exits with.
+/// Tests of the launcher script and the demo.
 @NullMarked
 package dev.quorate.tests.commands;
 

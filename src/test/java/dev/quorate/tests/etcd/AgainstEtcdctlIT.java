@@ -42,7 +42,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// What we read and do equals what etcdctl prints of the same three members, on every version.
+/// Compares the etcd client with etcdctl on a three-member cluster of each version.
 @ParameterizedClass
 @FieldSource("VERSIONS")
 class AgainstEtcdctlIT {
@@ -83,7 +83,7 @@ class AgainstEtcdctlIT {
     }
 
     @Test
-    void statusIsTheSame() {
+    void statusMatchesEtcdctl() {
         await().atMost(DEADLINE)
                 .untilAsserted(() -> {
                     for (var member : cluster.members()) {
@@ -97,7 +97,7 @@ class AgainstEtcdctlIT {
     }
 
     @Test
-    void theMemberListIsTheSame() throws Exception {
+    void memberListMatchesEtcdctl() throws Exception {
         var expected = json(cluster.member(1), "member", "list");
 
         for (var member : cluster.members()) {
@@ -112,11 +112,11 @@ class AgainstEtcdctlIT {
     }
 
     @Test
-    void hashesAreTheSameOnAllMembers() throws Exception {
+    void hashMatchesEtcdctlOnAllMembers() throws Exception {
         var revision = put("hashed", "1");
 
         for (var member : cluster.members()) {
-            // A member applies what the others have agreed on at its own pace.
+            // A linearizable read waits until this member has applied the write.
             etcd.members(member.endpoint(), true, DEADLINE);
             var answer =
                     json(member, "endpoint", "hashkv", "--rev=" + revision).get(0).get("HashKV");
@@ -131,7 +131,7 @@ class AgainstEtcdctlIT {
     }
 
     @Test
-    void aHashOutsideOfTheHistoryIsOutOfRange() throws Exception {
+    void hashOfCompactedOrFutureRevisionIsOutOfRange() throws Exception {
         var old = put("compacted", "1");
         put("compacted", "2");
         var last = put("compacted", "3");
@@ -146,7 +146,7 @@ class AgainstEtcdctlIT {
     }
 
     @Test
-    void aSnapshotIsTheSame() throws Exception {
+    void snapshotHasSameSizeAsEtcdctlAndValidChecksum() throws Exception {
         put("kept", "x".repeat(100_000));
         var theirs = directory.resolve("theirs.db");
         cluster.etcdctl(cluster.member(2), "snapshot", "save", theirs.toString());
@@ -162,8 +162,8 @@ class AgainstEtcdctlIT {
     }
 
     @Test
-    void leadershipMovesOnlyByItsLeader() {
-        await("no election comes between")
+    void onlyLeaderCanTransferLeadership() {
+        await("an attempt without a concurrent election")
                 .atMost(DEADLINE.multipliedBy(3))
                 .ignoreException(IllegalStateException.class)
                 .untilAsserted(this::leadershipMovesByItsLeader);
@@ -188,7 +188,7 @@ class AgainstEtcdctlIT {
     }
 
     @Test
-    void noLearnerIsAddedWhileAVoterIsDown() throws Exception {
+    void refusesToAddLearnerWhileVoterIsDown() throws Exception {
         var down = cluster.member(3);
         down.kill();
         cluster.awaitReady();
@@ -257,7 +257,7 @@ class AgainstEtcdctlIT {
         return JSON.readTree(cluster.etcdctl(member, command.toArray(String[]::new)));
     }
 
-    /// etcdctl prints ids as unsigned decimals, which do not fit into a signed long.
+    /// Parses an ID. etcdctl prints unsigned decimals, which may overflow a signed long.
     private static long id(JsonNode number) {
         return new BigInteger(number.asString()).longValue();
     }

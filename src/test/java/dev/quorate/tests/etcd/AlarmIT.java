@@ -22,7 +22,7 @@ class AlarmIT {
 
     @ParameterizedTest
     @FieldSource("VERSIONS")
-    void aFullDatabaseRaisesAnAlarmWithoutOurTouchingTheLog(String version, @TempDir Path directory)
+    void probeReportsNospaceAlarmWithoutWritingToRaftLog(String version, @TempDir Path directory)
             throws Exception {
         var quota = "--quota-backend-bytes=" + QUOTA_BYTES;
         try (var cluster = EtcdProcesses.start(EtcdPrograms.of(version), directory, 1, quota);

@@ -36,13 +36,13 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/// Members that are frozen, dead, just back, or not who we expect.
+/// Tests the etcd client against frozen, dead, restarted and untrusted members.
 class FailingMemberIT {
     private static final Duration DEADLINE = Duration.ofSeconds(3);
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Duration DAY = Duration.ofDays(1);
 
-    /// A target that is no member: even if it is carried out late, nothing changes.
+    /// Targets a nonexistent member, so it has no effect even if it is applied late.
     private static final MembershipChange HARMLESS =
             new MembershipChange.MoveLeader(new MemberId(1));
 
@@ -82,7 +82,7 @@ class FailingMemberIT {
     }
 
     @Test
-    void aFrozenMemberCostsOneDeadline() throws Exception {
+    void probeOfFrozenMemberTimesOutOnce() throws Exception {
         assertThat(etcd.probe(member.endpoint(), DEADLINE).problem()).isEmpty();
         member.freeze();
 
@@ -96,7 +96,7 @@ class FailingMemberIT {
     }
 
     @Test
-    void probingAFrozenMemberLeaksNothing() throws Exception {
+    void probingFrozenMemberLeaksNoSockets() throws Exception {
         member.freeze();
         etcd.probe(member.endpoint(), DEADLINE);
         var before = sockets();
@@ -109,7 +109,7 @@ class FailingMemberIT {
     }
 
     @Test
-    void aChangeThatAFrozenMemberHasReceivedIsUnknown() throws Exception {
+    void changeSentToFrozenMemberHasUnknownOutcome() throws Exception {
         etcd.probe(member.endpoint(), DEADLINE);
         member.freeze();
 
@@ -118,7 +118,7 @@ class FailingMemberIT {
     }
 
     @Test
-    void aChangeForWhichNoConnectionCameAboutWasNotSent() throws Exception {
+    void changeWithoutConnectionIsReportedAsNotSent() throws Exception {
         member.freeze();
 
         assertThat(etcd.change(member.endpoint(), HARMLESS, Duration.ofSeconds(1)))
@@ -126,7 +126,7 @@ class FailingMemberIT {
     }
 
     @Test
-    void aDeadMemberRefusesConnections() throws Exception {
+    void deadMemberIsUnreachable() throws Exception {
         member.kill();
 
         assertThat(etcd.probe(member.endpoint(), DEADLINE).problem())
@@ -139,20 +139,20 @@ class FailingMemberIT {
     }
 
     @Test
-    void aMemberThatIsBackIsSeenByTheNextProbe() throws Exception {
+    void nextProbeSeesRestartedMember() throws Exception {
         member.kill();
         for (var round = 0; round < 5; round++) {
             assertThat(etcd.probe(member.endpoint(), DEADLINE).status()).isEmpty();
         }
         member.start();
-        // Another client, so that ours has not looked since the member came up.
+        // Waits with a different client, so that the client under test has not reconnected yet.
         cluster.awaitReady();
 
         assertThat(etcd.probe(member.endpoint(), DEADLINE).problem()).isEmpty();
     }
 
     @Test
-    void withoutAQuorumOnlyTheBarrierTells() throws Exception {
+    void onlyLinearizableCallsFailWithoutQuorum() throws Exception {
         cluster.member(1).freeze();
         cluster.member(2).freeze();
 
@@ -169,7 +169,7 @@ class FailingMemberIT {
     }
 
     @Test
-    void aServerOfAnotherAuthorityIsNotTrusted() throws Exception {
+    void rejectsServerCertificateFromUnknownCa() throws Exception {
         var own = cluster.tls();
         var stranger = strangers("another");
         var distrusting = new ClientTls(stranger.authorities(), own.certificate(), own.key());
@@ -184,7 +184,7 @@ class FailingMemberIT {
     }
 
     @Test
-    void aClientOfAnotherAuthorityIsNotAccepted() throws Exception {
+    void reportsRejectedClientCertificateAsUntrusted() throws Exception {
         var stranger = strangers("stranger");
         var unknown =
                 new ClientTls(cluster.tls().authorities(), stranger.certificate(), stranger.key());
@@ -197,7 +197,7 @@ class FailingMemberIT {
     }
 
     @Test
-    void nothingRunsAfterClose() throws Exception {
+    void closeStopsAllThreads() throws Exception {
         etcd.close();
         await().atMost(PATIENCE).pollInSameThread().until(() -> connectionThreads().isEmpty());
         var before = Thread.getAllStackTraces().keySet();
@@ -210,7 +210,7 @@ class FailingMemberIT {
 
         another.close();
 
-        // The loop has ended; its thread may be on its last steps.
+        // The event loop has stopped, but its thread may still be exiting.
         await().atMost(PATIENCE).pollInSameThread().until(() -> connectionThreads().isEmpty());
         assertThat(Thread.getAllStackTraces().keySet())
                 .filteredOn(thread -> !before.contains(thread))
@@ -227,7 +227,7 @@ class FailingMemberIT {
                 .collect(Collectors.toSet());
     }
 
-    /// Carriers and timers of virtual threads.
+    /// Matches JVM threads, such as the carriers and timers of virtual threads.
     private static boolean belongsToTheVirtualMachine(Thread thread) {
         return thread.isDaemon()
                 && List.of("ForkJoinPool-", "VirtualThread-", "Common-Cleaner", "process reaper")

@@ -29,7 +29,7 @@ class KeyValuesIT {
 
     @ParameterizedTest
     @FieldSource("VERSIONS")
-    void readsWhatItWrote(String version, @TempDir Path directory) throws Exception {
+    void putsGetsCountsAndDeletesKeys(String version, @TempDir Path directory) throws Exception {
         try (var cluster = EtcdProcesses.start(EtcdPrograms.of(version), directory, 1);
                 var keys = KeyValueClient.of(endpoints(cluster), cluster.tls(), DEADLINE)) {
             assertThat(keys.count("")).isZero();
@@ -79,7 +79,7 @@ class KeyValuesIT {
     }
 
     @Test
-    void everyCallEnds(@TempDir Path directory) throws Exception {
+    void callsToFrozenOrUnreachableMemberFail(@TempDir Path directory) throws Exception {
         var deadline = Duration.ofSeconds(2);
         try (var cluster = EtcdProcesses.start(EtcdPrograms.of("3.6.16"), directory, 1);
                 var keys = KeyValueClient.of(endpoints(cluster), cluster.tls(), deadline);

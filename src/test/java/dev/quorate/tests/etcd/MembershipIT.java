@@ -20,21 +20,21 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/// The life of a learner, with every way in which etcd refuses a step of it. On a cluster of one
-/// voter, which is exempt from the five seconds of health that etcd asks of larger ones.
+/// Tests adding, promoting and removing a learner, including each refusal by etcd. Uses a single
+/// voter, because larger clusters must be healthy for five seconds before a membership change.
 class MembershipIT {
     static final List<String> VERSIONS = EtcdPrograms.VERSIONS;
 
     private static final Duration DEADLINE = Duration.ofSeconds(10);
 
-    /// A member that starts accepts connections for a while before it serves them.
+    /// A starting member accepts connections before it serves requests.
     private static final Duration STARTING = Duration.ofSeconds(1);
 
     private static final Duration PROMOTION = Duration.ofSeconds(60);
 
     @ParameterizedTest
     @FieldSource("VERSIONS")
-    void aLearnerJoinsAndIsPromoted(String version, @TempDir Path directory) throws Exception {
+    void learnerJoinsAndIsPromoted(String version, @TempDir Path directory) throws Exception {
         try (var cluster = EtcdProcesses.start(EtcdPrograms.of(version), directory, 1);
                 var etcd = new GrpcEtcd(cluster.tls())) {
             var first = cluster.member(1);
@@ -65,8 +65,8 @@ class MembershipIT {
                     .until(
                             () -> etcd.change(first.endpoint(), promote, DEADLINE),
                             new ChangeOutcome.Done(added)::equals);
-            // A voter is no learner. That may be the echo of our own success, so it is for the
-            // caller to look; until it has caught up with its own promotion, etcd says "not ready".
+            // "Not a learner" may result from our own earlier request, so the outcome is unknown
+            // and the caller must check. Until the promotion is applied, etcd responds "not ready".
             await().atMost(PROMOTION)
                     .until(
                             () -> etcd.change(first.endpoint(), promote, DEADLINE),
@@ -77,7 +77,7 @@ class MembershipIT {
 
     @ParameterizedTest
     @FieldSource("VERSIONS")
-    void aLearnerLeavesOnce(String version, @TempDir Path directory) throws Exception {
+    void removedLearnerIsNotFound(String version, @TempDir Path directory) throws Exception {
         try (var cluster = EtcdProcesses.start(EtcdPrograms.of(version), directory, 1);
                 var etcd = new GrpcEtcd(cluster.tls())) {
             var first = cluster.member(1);

@@ -25,13 +25,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 
-/// A database that is larger than anything we may hold in memory.
+/// Tests streaming a snapshot that is too large to buffer in memory.
 class SnapshotIT {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final int VALUE_BYTES = 1024 * 1024;
     private static final int VALUES = 64;
 
-    /// gRPC's window and the sockets' buffers on either side of the relay.
+    /// The gRPC window plus the socket buffers on both sides of the relay.
     private static final long UNDER_WAY_BYTES_MAX = 24L * 1024 * 1024;
 
     @TempDir private static Path root;
@@ -69,7 +69,7 @@ class SnapshotIT {
     }
 
     @Test
-    void aSlowConsumerSlowsEtcdDown() throws Exception {
+    void slowConsumerAppliesBackpressure() throws Exception {
         try (var relay = Relay.to(cluster.member(1).endpoint())) {
             var sink = new Stalling(relay);
 
@@ -80,7 +80,7 @@ class SnapshotIT {
         }
     }
 
-    /// Takes nothing until no more arrives.
+    /// Blocks the first write until the server stops sending.
     private static final class Stalling extends OutputStream {
         private final Relay relay;
         private long written;
@@ -113,7 +113,7 @@ class SnapshotIT {
     }
 
     @Test
-    void aConnectionThatBreaksIsNoSnapshot() throws Exception {
+    void brokenConnectionFailsSnapshot() throws Exception {
         try (var relay = Relay.to(cluster.member(1).endpoint())) {
             var breaking =
                     new OutputStream() {
@@ -131,7 +131,7 @@ class SnapshotIT {
     }
 
     @Test
-    void aFullDiskStopsTheStream() throws Exception {
+    void fullDiskCancelsStream() throws Exception {
         try (var relay = Relay.to(cluster.member(1).endpoint())) {
             var full =
                     new OutputStream() {
@@ -144,7 +144,7 @@ class SnapshotIT {
             assertThatThrownBy(() -> etcd.snapshot(relay.endpoint(), full, DEADLINE))
                     .hasMessage("No space left on device");
 
-            // The connection lives on, but carries no more of the snapshot.
+            // The connection stays usable, but the snapshot stream has stopped.
             assertThat(etcd.probe(relay.endpoint(), DEADLINE).problem()).isEmpty();
             assertThat(relay.answeredBytes()).isLessThan(UNDER_WAY_BYTES_MAX);
         }

@@ -1,4 +1,4 @@
-/// Our calls to etcd against the real one, of every supported version.
+/// Tests of the etcd client against real etcd of every supported version.
 @NullMarked
 package dev.quorate.tests.etcd;
 

@@ -16,13 +16,12 @@ import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 
-/// What one daemon costs that watches over many clusters: `FleetBench LAUNCHER DIRECTORY SECONDS
-/// CLUSTERS…`. Each line is one daemon over a home with so many clusters, measured for so long
-/// after a warm-up of the same length; a tenth of the clusters has a frozen member.
+/// Measures the resource usage of one daemon that manages many clusters: `FleetBench LAUNCHER
+/// DIRECTORY SECONDS CLUSTERS…`. Each output row is one cluster count, measured for SECONDS after
+/// an equally long warm-up. A tenth of the clusters have a frozen member.
 ///
-/// Cores are processor seconds of the daemon by second; its own memory is what is not mapped from
-/// files. The age is how old what the daemon knows of a cluster is, at moments spread over the
-/// measurement: of the clusters without a frozen member, and of those with one.
+/// "Cores" is CPU seconds per second, and "own" memory excludes mapped files. "Age" is the time
+/// since a cluster's last probe, sampled separately for clusters with and without a frozen member.
 final class FleetBench {
     private static final Duration READY_MAX = Duration.ofMinutes(5);
     private static final Duration LOOK_EVERY = Duration.ofSeconds(3);
@@ -71,7 +70,7 @@ final class FleetBench {
         var fleet = fleet(home, clusters, frozen);
         try {
             if (fleet.inputReader().readLine() == null) {
-                throw new IllegalStateException("the stand-ins did not start, see " + home);
+                throw new IllegalStateException("the fake clusters did not start, see " + home);
             }
             var daemon = daemon(home);
             try {
@@ -109,7 +108,7 @@ final class FleetBench {
         }
     }
 
-    /// In MiB, without what is mapped from files.
+    /// Returns the anonymous resident memory in MiB.
     private static double ownMemory(long pid) throws IOException {
         var kibibytes =
                 Files.readAllLines(Path.of("/proc/%d/status".formatted(pid))).stream()
@@ -196,7 +195,7 @@ final class FleetBench {
                 .filter(line -> line.startsWith(name + " "))
                 .mapToDouble(line -> Double.parseDouble(line.substring(name.length() + 1)))
                 .findFirst()
-                .orElseThrow(() -> new IllegalStateException("no " + name));
+                .orElseThrow(() -> new IllegalStateException("missing metric " + name));
     }
 
     private static String scrape() throws IOException, InterruptedException {

@@ -27,7 +27,7 @@ import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 
-/// One member of a stand-in cluster: healthy and idle, or frozen.
+/// A fake etcd member that is either healthy and idle, or frozen.
 final class FleetMember implements AutoCloseable {
     private static final long RAFT_INDEX = 1000;
 

@@ -30,11 +30,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/// Clusters of three in one process: everything that a manager keeps of them, a TLS endpoint for
-/// each member, and a process that looks like its etcd and does nothing.
+/// Runs many fake three-member clusters in one process. Each has its state directory entry, a TLS
+/// endpoint per member, and idle processes that look like etcd.
 ///
-/// `StandInFleet HOME CLUSTERS FIRST-PORT FROZEN` prints a line once all answer and serves until
-/// its input ends. Of the first FROZEN clusters, one member takes calls and never answers.
+/// `StandInFleet HOME CLUSTERS FIRST-PORT FROZEN` prints a line when ready and serves until
+/// standard input is closed. In the first FROZEN clusters, one member never responds.
 final class StandInFleet {
     private static final int MEMBERS = 3;
     private static final Duration CERTIFICATES_LIVE = Duration.ofDays(30);
@@ -88,7 +88,7 @@ final class StandInFleet {
         }
     }
 
-    /// The stand-ins have nothing to back up, and a daemon would try again and again.
+    /// Disables backups, which would fail against fake members and be retried forever.
     private static ClusterSpec withoutBackups(ClusterSpec spec) {
         return new ClusterSpec(
                 spec.name(),
@@ -141,7 +141,7 @@ final class StandInFleet {
                 Instant.now());
     }
 
-    /// A shell that waits for the end of our process, under etcd's name.
+    /// Starts a shell named etcd that exits with this process.
     private static void looksLikeEtcd(HostSpec host) throws IOException {
         var process =
                 new ProcessBuilder(

@@ -1,4 +1,4 @@
-/// Many clusters under one daemon, played by stand-ins: a benchmark.
+/// A benchmark of one daemon managing many fake clusters.
 @NullMarked
 package dev.quorate.tests.fleet;
 

@@ -16,12 +16,12 @@ import tools.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.Random;
 
-/// Whoever takes over from a daemon in the middle of a replacement finishes that one, and begins no
-/// second.
+/// Tests that a daemon or command that takes over during a replacement finishes it and does not
+/// start another.
 class GivingWayIT {
     private static final long SEED = 20_261_124;
 
-    /// What a replacement writes into the journal is a few lines more.
+    /// Slightly fewer than the journal lines of a replacement.
     private static final int LINES = 12;
 
     @RegisterExtension private static final Quorate QUORATE = Quorate.forTheClass();
@@ -34,7 +34,7 @@ class GivingWayIT {
     }
 
     @Test
-    void aDaemonThatIsToldToStopEndsAtTheNextStepAndTheNextGoesOn() throws Exception {
+    void daemonStopsAfterCurrentStepAndNextDaemonResumes() throws Exception {
         var first = begin();
         var removals = watched.stepsDoneByAnybody("remove ");
         var additions = watched.stepsDoneByAnybody("add ");
@@ -55,7 +55,7 @@ class GivingWayIT {
 
     @Test
     @Tag("full")
-    void aTypedCommandTakesOverAtTheNextStep() throws Exception {
+    void commandTakesOverFromDaemonAfterCurrentStep() throws Exception {
         var daemon = begin();
         var removals = watched.stepsDoneByAnybody("remove ");
         var additions = watched.stepsDoneByAnybody("add ");
@@ -75,7 +75,7 @@ class GivingWayIT {
 
     @Tag("full")
     @Test
-    void aDaemonThatIsKilledAtAnyLineReplacesAMemberOnce() throws Exception {
+    void memberIsReplacedOnceWhereverDaemonIsKilled() throws Exception {
         var random = new Random(SEED);
         for (var lines = 1; lines <= LINES; lines++) {
             var line = lines;
@@ -96,7 +96,7 @@ class GivingWayIT {
                     .hasSize(3)
                     .containsAll(ids);
             watched.awaitContent();
-            // What was done when it was killed may not be written down as done.
+            // A step that completed just before the kill may be missing from the journal.
             assertThat(watched.stepsDoneByAnybody("remove ")).isLessThanOrEqualTo(removals + 1);
             assertThat(watched.stepsDoneByAnybody("add ")).isLessThanOrEqualTo(additions + 1);
             second.kill();

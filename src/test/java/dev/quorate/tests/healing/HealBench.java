@@ -12,27 +12,29 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
 
-/// How long a local cluster of three goes without a member whose data is lost, and how long its
-/// clients notice: `HealBench RUNS`. It ends with 1 when the slowest run misses a goal.
+/// Measures how long automatic repair takes to replace a wiped member of a three-member cluster,
+/// and how long writes stall. `HealBench RUNS` exits with 1 if the slowest run misses a goal.
 ///
-/// Beside it stands what no manager can spare a client: the election after the end of a leader
-/// whose data is still there.
+/// The baseline is the unavoidable election after a leader with intact data is killed.
 final class HealBench {
-    /// A daemon starts a member so often within an hour, and the leader may always be the same.
+    /// The daemon's restart limit per member and hour. The same member may be the leader in every
+    /// run.
     private static final int RUNS_MAX = 6;
 
-    /// From the end of the grace until three voters are healthy again.
+    /// From the end of the grace period until three voters are healthy.
     private static final Duration GOAL = Duration.ofSeconds(8);
 
-    /// An election begins one to two timeouts of a second after the leader was last heard.
+    /// An election starts one to two election timeouts (1s each) after the last heartbeat.
     private static final Duration ELECTION_MAX = Duration.ofSeconds(2);
 
     private static final double MILLISECONDS = 1e3;
 
     private final Watched watched;
 
-    /// @param whole from the loss until three voters are healthy again
-    /// @param gap the longest between two writes that were acknowledged
+    /// One measurement.
+    ///
+    /// @param whole time from the failure until three voters are healthy
+    /// @param gap longest time between two acknowledged writes
     private record Sample(Duration whole, Duration gap) {}
 
     private HealBench(Watched watched) {
@@ -42,7 +44,8 @@ final class HealBench {
     public static void main(String[] arguments) throws Exception {
         var runs = Integer.parseInt(arguments[0]);
         if (runs < 1 || runs > RUNS_MAX) {
-            throw new IllegalArgumentException("1 to %d runs, not %d".formatted(RUNS_MAX, runs));
+            throw new IllegalArgumentException(
+                    "RUNS must be between 1 and %d, got %d".formatted(RUNS_MAX, runs));
         }
         boolean met;
         var quorate = Quorate.forTheClass();
@@ -69,17 +72,17 @@ final class HealBench {
         }
         System.out.printf(
                 "%-26s %9s %9s %9s %12s %11s%n",
-                "", "whole s", "worst s", "gap s", "worst gap s", "x election");
+                "", "repair s", "worst s", "gap s", "worst gap s", "x election");
         var election = median(elections, Sample::gap);
         print("leader killed, data kept", elections, election);
         print("follower killed and wiped", followers, election);
         print("leader killed and wiped", leaders, election);
         System.out.printf(
                 """
-                %d runs, medians; whole: three healthy voters again, a grace of %d s included
-                goal of the worst %d s after the grace: %s for a follower, %s for a leader
-                goal of the gap, what an election may take, or took in the same run: %s for a follower, %s for a leader
-                %d of %d new members were started a second time
+                Medians of %d runs. Repair is the time until three voters are healthy, including a grace period of %ds.
+                Goal: slowest repair within %ds after the grace period: %s for a follower, %s for a leader
+                Goal: write gap no longer than an election: %s for a follower, %s for a leader
+                %d of %d new members were restarted
                 """,
                 runs,
                 Watched.GRACE.toSeconds(),
@@ -96,7 +99,7 @@ final class HealBench {
                 && met(leaders, elections);
     }
 
-    /// Who loses a member has one run, and no median.
+    /// Checks the slowest run, because an operator experiences a single run and not the median.
     private static boolean met(List<Sample> samples) {
         return worst(samples, Sample::whole).compareTo(GOAL.plus(Watched.GRACE)) <= 0;
     }
@@ -111,7 +114,9 @@ final class HealBench {
         return met ? "met" : "MISSED";
     }
 
-    /// @param election how long a client notices one
+    /// Prints one row.
+    ///
+    /// @param election the write gap caused by an election alone
     private static void print(String what, List<Sample> samples, Duration election) {
         var gap = median(samples, Sample::gap);
         System.out.printf(

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import java.time.Duration;
 import java.util.List;
 
-/// A cluster under a daemon, while clients write: what is lost is replaced, what ended is started,
-/// and what is neither is left alone.
+/// Tests automatic repair under load: the daemon replaces wiped members, restarts crashed members
+/// and leaves other members alone.
 class HealingIT {
     @RegisterExtension private static final Quorate QUORATE = Quorate.forTheClass();
 
@@ -29,12 +29,12 @@ class HealingIT {
     }
 
     @Test
-    void aWipedFollowerIsReplacedByItself() throws Exception {
+    void replacesWipedFollower() throws Exception {
         replacesWiped("voter");
     }
 
     @Test
-    void aWipedLeaderIsReplacedByItself() throws Exception {
+    void replacesWipedLeader() throws Exception {
         replacesWiped("leader");
     }
 
@@ -51,7 +51,7 @@ class HealingIT {
             var took = Duration.ofNanos(System.nanoTime() - wiped);
 
             System.out.printf(
-                    "wiped %s: three healthy voters %d ms after the loss, %d ms after the grace%n",
+                    "wiped %s: three healthy voters after %d ms (%d ms after the grace period)%n",
                     role, took.toMillis(), took.minus(Watched.GRACE).toMillis());
             assertThat(ManagedCluster.each(after, "role"))
                     .containsOnlyOnce("leader")
@@ -62,21 +62,20 @@ class HealingIT {
                             "the data of %s is missing".formatted(victim.path("name").asString()));
             writer.awaitProgress();
             System.out.printf(
-                    "wiped %s: the writer's longest gap %d ms%n",
-                    role, writer.longestGap().toMillis());
+                    "wiped %s: longest write gap %d ms%n", role, writer.longestGap().toMillis());
             writer.verifyAllPresent(watched.cluster());
         }
     }
 
     @Test
-    void aKilledMemberIsStartedAgainUnderItsId() throws Exception {
+    void restartsKilledMemberWithSameId() throws Exception {
         watched.awaitWhole();
         var ids = ManagedCluster.each(watched.status(), "id");
         var process = watched.cluster().process("local-1");
         var starts = watched.stepsDone("start ");
 
         process.kill();
-        watched.awaitDecision("a start", _ -> watched.stepsDone("start ") > starts);
+        watched.awaitDecision("a restart", _ -> watched.stepsDone("start ") > starts);
         watched.awaitWhole();
 
         assertThat(ManagedCluster.each(watched.status(), "id")).isEqualTo(ids);
@@ -84,7 +83,7 @@ class HealingIT {
     }
 
     @Test
-    void aFrozenMemberIsLeftAlone() throws Exception {
+    void leavesFrozenMemberAlone() throws Exception {
         watched.awaitWhole();
         var ids = ManagedCluster.each(watched.status(), "id");
         var operations = watched.history("repair").size();
@@ -93,7 +92,7 @@ class HealingIT {
         Watched.signal(process.pid(), "STOP");
         try {
             watched.awaitDecision(
-                    "it is said that the member does not serve",
+                    "the daemon waits for the member",
                     decision ->
                             decision.path("kind").asString().equals("waiting")
                                     && decision.path("reason")
@@ -104,7 +103,8 @@ class HealingIT {
         }
         watched.awaitWhole();
         watched.awaitDecision(
-                "content", decision -> decision.path("kind").asString().equals("healthy"));
+                "a healthy cluster",
+                decision -> decision.path("kind").asString().equals("healthy"));
 
         assertThat(ManagedCluster.each(watched.status(), "id")).isEqualTo(ids);
         assertThat(watched.history("repair")).hasSize(operations);
@@ -113,7 +113,7 @@ class HealingIT {
 
     @Test
     @Tag("full")
-    void aMemberInMaintenanceIsLeftAloneUntilItIsOver() throws Exception {
+    void doesNotRepairMemberUntilMaintenanceEnds() throws Exception {
         watched.awaitWhole();
         var victim =
                 Watched.member(
@@ -124,9 +124,9 @@ class HealingIT {
 
         watched.cluster().wipe("local-3");
         watched.awaitDecision(
-                "it is left alone",
+                "the daemon reports the maintenance",
                 decision -> decision.path("reason").asString().contains("is in maintenance until"));
-        Awaitility.await("nothing is done for longer than a grace")
+        Awaitility.await("no steps for longer than the grace period")
                 .during(Watched.GRACE.multipliedBy(3))
                 .atMost(Duration.ofMinutes(1))
                 .until(() -> watched.stepsDoneByAnybody("") == steps);
@@ -137,9 +137,9 @@ class HealingIT {
 
     @Test
     @Tag("full")
-    void aPersonComesFirst() throws Exception {
+    void respectsPauseAndStoppedMember() throws Exception {
         watched.awaitWhole();
-        QUORATE.done("cluster", "pause", "heal", "--reason", "a look", "--yes");
+        QUORATE.done("cluster", "pause", "heal", "--reason", "inspection", "--yes");
         watched.awaitDecision(
                 "paused", decision -> decision.path("code").asString().equals("PAUSED"));
         watched.cluster().process("local-3").kill();
@@ -148,14 +148,15 @@ class HealingIT {
         QUORATE.done("member", "stop", "local-3", "-c", "heal", "--yes");
         QUORATE.done("cluster", "resume", "heal", "--yes");
         watched.awaitDecision(
-                "it is left stopped",
+                "the member stays stopped",
                 decision -> decision.path("code").asString().equals("STOPPED"));
         assertThat(watched.cluster().memberProcesses()).hasSize(2);
         assertThat(ManagedCluster.each(watched.status(), "state"))
                 .containsExactlyInAnyOrder("HEALTHY", "HEALTHY", "STOPPED");
         QUORATE.done("member", "start", "local-3", "-c", "heal", "--yes");
         watched.awaitDecision(
-                "content", decision -> decision.path("kind").asString().equals("healthy"));
+                "a healthy cluster",
+                decision -> decision.path("kind").asString().equals("healthy"));
 
         assertThat(watched.history("pause")).hasSize(1);
         assertThat(watched.history("refuse"))

@@ -26,7 +26,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What looks like a loss and is none, and what looks like none and is one.
+/// Tests that the daemon distinguishes real data loss, such as a rollback, from faults that only
+/// resemble it.
 class NoLossIT {
     @RegisterExtension private static final Quorate QUORATE = Quorate.forTheClass();
 
@@ -44,7 +45,7 @@ class NoLossIT {
     }
 
     @Test
-    void aMemberWhoseDataWasRolledBackNeverRunsAgain() throws Exception {
+    void replacesRolledBackMemberWithoutRestartingIt() throws Exception {
         var victim = on("local-1");
         var name = victim.path("name").asString();
         var disk = new Disk(watched.cluster(), "local-1");
@@ -52,7 +53,7 @@ class NoLossIT {
             var older = disk.copy();
             var before = on("local-1").path("appliedIndex").asLong();
             assertThat(before).isPositive();
-            Awaitility.await("a look of the daemon at more than the copy has")
+            Awaitility.await("the daemon records an applied index newer than the copy")
                     .atMost(Duration.ofMinutes(1))
                     .until(() -> seen(MemberId.parse(victim.path("id").asString())) > before);
 
@@ -66,18 +67,18 @@ class NoLossIT {
         }
     }
 
-    /// The applied index of a member that the daemon has recorded.
+    /// Returns the applied index that the daemon has recorded for a member.
     private static long seen(MemberId id) throws IOException {
         var home = StateDirectory.open(QUORATE.home()).cluster("noloss").orElseThrow();
         return home.appliedIndexes().getOrDefault(id, 0L);
     }
 
     @Test
-    void anEmptyMountPointIsWaitedFor() throws Exception {
+    void waitsForUnmountedVolume() throws Exception {
         var ids = ManagedCluster.each(watched.status(), "id");
         var disk = new Disk(watched.cluster(), "local-2");
         var record = Files.readString(disk.record());
-        // While the member serves, the daemon would put it right.
+        // Pause, because the daemon corrects the recorded device of a healthy member.
         watched.here().done("cluster", "pause", "noloss", "--reason", "unmount", "--yes");
         Files.writeString(
                 disk.record(),
@@ -98,7 +99,7 @@ class NoLossIT {
 
     @Test
     @Tag("full")
-    void aDiskThatIsGoneWithItsRecordIsWaitedFor() throws Exception {
+    void waitsWhenDataAndIdentityRecordAreBothMissing() throws Exception {
         var ids = ManagedCluster.each(watched.status(), "id");
         var disk = new Disk(watched.cluster(), "local-3");
         var record = disk.hideRecord();
@@ -115,7 +116,7 @@ class NoLossIT {
 
     @Test
     @Tag("full")
-    void aMemberThatAnotherHandStartedOtherwiseIsShownAndNotFought() throws Exception {
+    void reportsFlagDriftWithoutRestartingMember() throws Exception {
         var command = commandLine(watched.cluster().process("local-2").pid());
         watched.here().done("member", "stop", "local-2", "-c", "noloss", "--yes");
         command.add("--max-txn-ops=200");
@@ -141,7 +142,7 @@ class NoLossIT {
     }
 
     @Test
-    void aFrozenMajorityChangesNothing() throws Exception {
+    void takesNoActionWhileMajorityIsFrozen() throws Exception {
         var ids = ManagedCluster.each(watched.status(), "id");
         var steps = watched.stepsDoneByAnybody("");
         var frozen =
@@ -155,7 +156,7 @@ class NoLossIT {
             watched.awaitDecision(
                     "no quorum",
                     decision -> decision.path("reason").asString().contains("waiting for quorum"));
-            Awaitility.await("nothing is done for longer than a grace")
+            Awaitility.await("no steps for longer than the grace period")
                     .during(Watched.GRACE.multipliedBy(3))
                     .atMost(Duration.ofMinutes(1))
                     .until(() -> watched.stepsDoneByAnybody("") == steps);
@@ -171,7 +172,7 @@ class NoLossIT {
 
     @Test
     @Tag("full")
-    void aFrozenMajorityThatLastsIsExplained() throws Exception {
+    void reportsMajorityThatStaysFrozen() throws Exception {
         var ids = ManagedCluster.each(watched.status(), "id");
         var steps = watched.stepsDoneByAnybody("");
         var frozen =

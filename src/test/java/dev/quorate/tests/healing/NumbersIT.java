@@ -25,7 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 
-/// A daemon on a real cluster, asked for its numbers as Prometheus asks.
+/// Tests the daemon's metrics and health endpoints.
 class NumbersIT {
     private static final Duration DEADLINE = Duration.ofMinutes(1);
 
@@ -34,7 +34,7 @@ class NumbersIT {
 
     @Test
     @Tag("full")
-    void theNumbersFollowAMemberThatIsKilledAndStartedAgain() throws Exception {
+    void metricsTrackKilledAndRestartedMember() throws Exception {
         var watched = Watched.create(quorate, "counted");
         var here = new InProcess(quorate.home());
         var daemon = quorate.begin("daemon", "run", "--listen", address(), "--log-format", "json");
@@ -42,7 +42,7 @@ class NumbersIT {
         awaitNumber(
                 "quorate_cluster_members{cluster=\"counted\",role=\"voter\",state=\"healthy\"}"
                         + " 3.0");
-        // The daemon may be at a snapshot of its own: it gives way.
+        // A scheduled snapshot in progress yields to the command.
         here.done("backup", "now", "-c", "counted");
 
         assertThat(get("/healthz").statusCode()).isEqualTo(200);
@@ -54,13 +54,13 @@ class NumbersIT {
                         "quorate_cert_expiry_timestamp_seconds{cluster=\"counted\",owner=\"peer-ca\",usage=\"ca\"}",
                         "quorate_backup_last_revision{cluster=\"counted\"}");
 
-        here.done("cluster", "pause", "counted", "--reason", "a look", "--yes");
+        here.done("cluster", "pause", "counted", "--reason", "inspection", "--yes");
         awaitNumber("quorate_autopilot_blocked{cluster=\"counted\",reason=\"PAUSED\"} 1.0");
         watched.cluster().process("local-1").kill();
         awaitNumber(
                 "quorate_cluster_members{cluster=\"counted\",role=\"voter\",state=\"crashed\"}"
                         + " 1.0");
-        // It may have been the leader: then nothing is served until there is another.
+        // If the member was the leader, quorum returns only after an election.
         awaitNumber("quorate_cluster_has_quorum{cluster=\"counted\"} 1.0");
         awaitNumber("quorate_cluster_failure_tolerance{cluster=\"counted\"} 0.0");
 
@@ -79,9 +79,9 @@ class NumbersIT {
                     assertThat(event.path("time").asString()).endsWith("Z");
                     assertThat(event.path("message").asString()).isNotEmpty();
                 });
-        // Each decision is told once when it begins and once when it is over, not at each look.
+        // A decision is logged when it starts and when it ends, not on every probe.
         assertThat(lines)
-                .filteredOn(line -> line.contains("a look"))
+                .filteredOn(line -> line.contains("inspection"))
                 .hasSize(2)
                 .satisfiesExactly(
                         begun -> assertThat(begun).doesNotContain("ended: "),
@@ -89,7 +89,7 @@ class NumbersIT {
     }
 
     @Test
-    void aPortThatIsTakenEndsADaemonUnlessItStandsBy(@TempDir Path otherHome) throws Exception {
+    void portInUseIsFatalExceptForStandbyDaemon(@TempDir Path otherHome) throws Exception {
         var first = quorate.begin("daemon", "run", "--listen", address());
         await("ready", () -> get("/readyz").statusCode() == 200);
         var standingBy = quorate.begin("daemon", "run", "--listen", address());
@@ -101,7 +101,7 @@ class NumbersIT {
         assertThat(refused.err()).contains("cannot listen on " + address(), "--listen off");
         assertThat(standingBy.reaches(() -> standingBy.errors().contains("standing by"))).isTrue();
         first.kill();
-        await("taken over", () -> get("/readyz").statusCode() == 200);
+        await("the standby takes over", () -> get("/readyz").statusCode() == 200);
         assertThat(scrape()).contains("quorate_daemon_leader 1.0");
     }
 

@@ -14,16 +14,16 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 
-/// Daemons that are killed, stopped and followed by others: what one began is done once.
+/// Tests daemon failover: only one daemon acts, and each step runs once.
 class OneDaemonIT {
-    /// Five seconds on an idle machine: a daemon is taken to hang after four.
+    /// Takes five seconds on an idle machine: a daemon counts as hung after four.
     private static final Duration TAKEOVER_MAX = Duration.ofSeconds(30);
 
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @Test
     @Tag("full")
-    void whatAKilledDaemonBeganIsDoneOnceByTheNext() throws Exception {
+    void nextDaemonFinishesReplacementOfKilledDaemon() throws Exception {
         var watched = Watched.create(quorate, "killed");
         var first = watched.daemon();
         watched.awaitWatch(first.pid());
@@ -45,7 +45,7 @@ class OneDaemonIT {
     }
 
     @Test
-    void aSecondDaemonTakesOverFromOneThatHangsWhichThenDoesNothing() throws Exception {
+    void standbyTakesOverFromHungDaemon() throws Exception {
         var watched = Watched.create(quorate, "follows");
         var first = watched.daemon();
         watched.awaitWatch(first.pid());
@@ -60,7 +60,7 @@ class OneDaemonIT {
             Watched.signal(first.pid(), "CONT");
         }
         System.out.printf(
-                "a second daemon watches %d ms after the first was stopped%n",
+                "the standby took over %d ms after the first daemon was frozen%n",
                 Duration.ofNanos(System.nanoTime() - stopped).toMillis());
         var pid = watched.cluster().process("local-1").pid();
         watched.cluster().process("local-1").kill();
@@ -72,7 +72,7 @@ class OneDaemonIT {
     }
 
     @Test
-    void aLostMajorityIsFrozenAndToldWhatToDo() throws Exception {
+    void reportsQuorumLossAndTakesNoAction() throws Exception {
         var watched = Watched.create(quorate, "majority");
         for (var host : List.of("local-1", "local-2")) {
             watched.cluster().wipe(host);
@@ -81,7 +81,8 @@ class OneDaemonIT {
         watched.awaitWatch(watched.daemon().pid());
 
         watched.awaitDecision(
-                "frozen", decision -> decision.path("code").asString().equals("QUORUM_LOST"));
+                "quorum loss is reported",
+                decision -> decision.path("code").asString().equals("QUORUM_LOST"));
 
         var decision = watched.decision();
         assertThat(decision.path("reason").asString())

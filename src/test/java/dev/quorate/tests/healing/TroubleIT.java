@@ -33,7 +33,8 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
-/// Members that do not stay up, each for a cause of its own.
+/// Tests the daemon's response to port conflicts, corrupt or full disks, and manual membership
+/// changes.
 @Tag("full")
 class TroubleIT {
     @RegisterExtension private static final Quorate QUORATE = Quorate.forTheClass();
@@ -46,20 +47,21 @@ class TroubleIT {
         watched.awaitWatch(watched.daemon().pid());
     }
 
-    /// Each disk that was given back has ended its member once more.
+    /// Closing a [Volume] kills its member, which may exceed the daemon's restart limit.
     @BeforeEach
     void whole() {
         watched.awaitWholeWithHelp();
     }
 
     @Test
-    void aStrangerOnAMembersPortIsNamedAndLeftAlone(@TempDir Path directory) throws Exception {
+    void reportsForeignEtcdOnMemberPortAndLeavesItRunning(@TempDir Path directory)
+            throws Exception {
         var ids = ManagedCluster.each(watched.status(), "id");
         var victim =
                 Watched.member(
                         watched.status(), seen -> seen.path("host").asString().equals("local-3"));
         var url = victim.path("clientUrl").asString();
-        watched.here().done("cluster", "pause", "trouble", "--reason", "a stranger", "--yes");
+        watched.here().done("cluster", "pause", "trouble", "--reason", "port conflict", "--yes");
         watched.cluster().process("local-3").kill();
         var command =
                 new ArrayList<>(
@@ -69,7 +71,7 @@ class TroubleIT {
                                 "--listen-client-urls=" + url,
                                 "--advertise-client-urls=" + url,
                                 "--listen-peer-urls=http://127.0.0.1:0"));
-        // With a certificate that the manager trusts, it is told by its cluster alone.
+        // With a trusted certificate, only the cluster ID identifies the process as foreign.
         command.addAll(
                 ClusterPki.open(watched.cluster().directory().resolve("pki"))
                         .member(victim.path("name").asString())
@@ -85,7 +87,7 @@ class TroubleIT {
                     "(?s).*port taken.*belongs to cluster \\p{XDigit}{16}, expected %s.*"
                             .formatted(watched.status().path("clusterId").asString());
             watched.awaitDecision(
-                    "the cause, and the cluster that is not ours",
+                    "the port conflict and the foreign cluster ID",
                     decision -> decision.path("reason").asString().matches(named));
             assertThat(stranger.isAlive()).isTrue();
         } finally {
@@ -96,15 +98,15 @@ class TroubleIT {
     }
 
     @Test
-    void aMemberWithADamagedLogIsReplacedAndItsDataKept() throws Exception {
-        // However often other tests have ended it: after a person's start the daemon begins anew.
+    void replacesMemberWithCorruptWalAndQuarantinesItsData() throws Exception {
+        // A manual restart resets the restart count left by other tests.
         watched.here().done("member", "restart", "local-2", "-c", "trouble", "--yes");
         watched.awaitWhole();
         var victim =
                 Watched.member(
                         watched.status(), seen -> seen.path("host").asString().equals("local-2"));
         try (var writer = Writer.to(watched.cluster())) {
-            watched.here().done("cluster", "pause", "trouble", "--reason", "a bit", "--yes");
+            watched.here().done("cluster", "pause", "trouble", "--reason", "corruption", "--yes");
             watched.cluster().process("local-2").kill();
             flipABit(watched.cluster().dataDirectory("local-2").resolve("member/wal"));
             watched.here().done("cluster", "resume", "trouble", "--yes");
@@ -119,7 +121,7 @@ class TroubleIT {
     }
 
     @Test
-    void aFullDiskIsExplainedAndNobodyIsReplaced() throws Exception {
+    void reportsFullDiskWithoutReplacingMember() throws Exception {
         var ids = ManagedCluster.each(watched.status(), "id");
         try (var volume = Volume.under(new Disk(watched.cluster(), "local-1"))) {
             watched.awaitWholeWithHelp();
@@ -134,7 +136,7 @@ class TroubleIT {
     }
 
     @Test
-    void twoFullDisksFreezeTheClusterUntilThereIsSpace() throws Exception {
+    void waitsForSpaceWhenTwoDisksAreFull() throws Exception {
         var ids = ManagedCluster.each(watched.status(), "id");
         var steps = stepsButStarts();
         try (var one = Volume.under(new Disk(watched.cluster(), "local-1"));
@@ -144,7 +146,7 @@ class TroubleIT {
             one.fill();
             two.fill();
             writeUntilTheDaemonSays("disk full");
-            // With what it lets go of, etcd may come back once or twice.
+            // etcd frees some space when it exits, so it may restart once or twice.
             var frozen =
                     writeUntil(decision ->
                             decision.path("code").asString("").equals("CRASH_LOOP")
@@ -162,7 +164,7 @@ class TroubleIT {
         }
     }
 
-    /// To start a member on its own data is no harm, however often, nor to write down its volume.
+    /// Counts steps other than restarts and volume records, which are harmless.
     private static long stepsButStarts() {
         return watched.stepsDoneByAnybody("")
                 - watched.stepsDoneByAnybody("start ")
@@ -170,10 +172,11 @@ class TroubleIT {
     }
 
     @Test
-    void aVolumeThatIsNotMountedIsWaitedFor() throws Exception {
+    void waitsForUnmountedVolume() throws Exception {
         var ids = ManagedCluster.each(watched.status(), "id");
         try (var volume = Volume.under(new Disk(watched.cluster(), "local-3"))) {
-            // The record is written anew when a member joins: this one joined before the volume.
+            // The device is recorded when a member joins, and this member joined before the volume
+            // existed.
             volume.recordDevice();
             watched.awaitWhole();
             watched.here().done("cluster", "pause", "trouble", "--reason", "unmount", "--yes");
@@ -191,11 +194,11 @@ class TroubleIT {
     }
 
     @Test
-    void aLearnerOfAnUnknownHostIsNamedAndNeverPromoted() throws Exception {
+    void reportsLearnerOnUnknownHostAndNeverPromotesIt() throws Exception {
         var ids = ManagedCluster.each(watched.status(), "id");
         addLearner("https://127.0.0.1:1");
 
-        // Nobody knows its host, so it may run there.
+        // The host is not in the spec, so the learner may be running there.
         var refusal = watched.awaitRefusal("STRAY_LEARNER");
         var remedy = Pattern.compile("quorate (member remove \\S+ -c trouble)");
         var typed = remedy.matcher(refusal.path("remedy").asString());
@@ -207,14 +210,14 @@ class TroubleIT {
     }
 
     @Test
-    void aLearnerThatWasNeverStartedIsTakenBackFromASpareHost() throws Exception {
+    void removesUnstartedLearnerOnSpareHost() throws Exception {
         var ids = ManagedCluster.each(watched.status(), "id");
         var removed = watched.stepsDone("remove ");
         var promoted = watched.stepsDoneByAnybody("promote ");
         addLearner("https://127.0.0.1:" + addSpareHost());
 
         watched.awaitDecision(
-                "a stray is named",
+                "the unexpected learner is reported",
                 decision -> decision.path("reason").asString("").contains("unexpected learner"));
         watched.awaitContent();
 
@@ -223,10 +226,10 @@ class TroubleIT {
         assertThat(watched.stepsDoneByAnybody("promote ")).isEqualTo(promoted);
     }
 
-    /// As etcd's guide has it: `member remove`, `member add`, an empty directory, another start.
-    /// Its record still names the one before.
+    /// Follows etcd's guide: `member remove`, `member add`, start on an empty directory. The
+    /// identity record still names the old member.
     @Test
-    void whomAPersonPutInAMembersPlaceKeepsIt() throws Exception {
+    void keepsManuallyReplacedMember() throws Exception {
         var before =
                 Watched.member(
                         watched.status(), seen -> seen.path("host").asString().equals("local-2"));
@@ -236,7 +239,7 @@ class TroubleIT {
         watched.here().done("cluster", "resume", "trouble", "--yes");
 
         watched.awaitDecision(
-                "it is waited for",
+                "the daemon waits for the member",
                 decision -> decision.path("reason").asString().contains("to become healthy"));
         assertThat(watched.awaitRefusal("NOT_SERVING").path("reason").asString())
                 .contains("it is not replaced automatically");
@@ -277,7 +280,7 @@ class TroubleIT {
         return watched.cluster().process("local-2");
     }
 
-    /// @return the peer port of the new host, on which no member runs
+    /// Adds an unused host to the spec and returns its peer port.
     private static int addSpareHost() throws IOException {
         var specified = Files.readString(watched.cluster().directory().resolve("cluster.yaml"));
         var peerPort = Ports.free();
@@ -304,7 +307,8 @@ class TroubleIT {
         byLocal1("member", "add", "late", "--learner", "--peer-urls=" + peerUrl);
     }
 
-    /// etcd changes no membership until its members have been connected for five seconds.
+    /// Retries etcdctl on local-1. etcd rejects membership changes until members have been
+    /// connected for five seconds.
     private static String byLocal1(String... arguments) {
         var member =
                 Watched.member(
@@ -317,22 +321,22 @@ class TroubleIT {
                         _ -> true);
     }
 
-    /// A member on a full disk goes on, restarts too, for as long as its database fits into the
-    /// space that it has already.
+    /// Keeps writing, because a member on a full disk works as long as its database fits in the
+    /// space already allocated.
     private static void writeUntilTheDaemonSays(String cause) {
         writeUntil(decision -> decision.path("reason").asString().contains(cause));
     }
 
     private static JsonNode writeUntil(Predicate<JsonNode> wanted) {
         return watched.awaitDecision(
-                "a decision for want of space",
+                "the daemon reports the full disk",
                 decision -> {
                     watched.writeMuchBy("local-3");
                     return wanted.test(decision);
                 });
     }
 
-    /// In the middle of what has been written: the file goes on with zeros.
+    /// Flips a bit in the middle of the written part of the WAL. The rest of the file is zeros.
     private static void flipABit(Path wal) throws IOException {
         Path segment;
         try (var files = Files.list(wal)) {

@@ -21,14 +21,14 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.StreamSupport;
 
-/// A local cluster of three whose lost members are replaced after a second.
+/// A local three-member cluster for daemon tests, with a grace period of one second for lost data.
 public record Watched(Quorate quorate, ManagedCluster cluster) {
-    /// What the specification says.
+    /// The grace period set in the spec.
     public static final Duration GRACE = Duration.ofSeconds(1);
 
     private static final Duration DEADLINE = Duration.ofMinutes(3);
 
-    /// How long a person leaves it to the daemon.
+    /// How long to wait for the daemon before starting members manually.
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private static final int LARGE_BYTES = 100_000;
@@ -45,12 +45,12 @@ public record Watched(Quorate quorate, ManagedCluster cluster) {
         return new Watched(quorate, cluster);
     }
 
-    /// A daemon that stands by or watches.
+    /// Starts a daemon, which becomes active or standby.
     public RunningCommand daemon() throws IOException {
         return quorate.begin("daemon", "run", "--listen", "off");
     }
 
-    /// Commands that are over at once.
+    /// Returns a runner for commands in the test's JVM.
     public InProcess here() {
         return new InProcess(quorate.home());
     }
@@ -63,7 +63,7 @@ public record Watched(Quorate quorate, ManagedCluster cluster) {
         return here().run("daemon", "status", "-o", "json").json();
     }
 
-    /// What the daemon last decided about the cluster.
+    /// Returns the daemon's latest decision about the cluster.
     public JsonNode decision() {
         return daemonStatus().path("clusters").path(0).path("decision");
     }
@@ -80,7 +80,7 @@ public record Watched(Quorate quorate, ManagedCluster cluster) {
     }
 
     public void awaitWatch(long pid, Duration deadline) {
-        Awaitility.await("pid %d watches".formatted(pid))
+        Awaitility.await("daemon with pid %d is active".formatted(pid))
                 .atMost(deadline)
                 .pollInterval(Duration.ofMillis(100))
                 .until(() -> {
@@ -90,7 +90,7 @@ public record Watched(Quorate quorate, ManagedCluster cluster) {
                 });
     }
 
-    /// Three healthy voters, and not this member among them.
+    /// Waits for three healthy voters that do not include the given member.
     public JsonNode awaitHealed(String lostId) {
         Awaitility.await("three healthy voters without " + lostId)
                 .atMost(DEADLINE)
@@ -109,9 +109,9 @@ public record Watched(Quorate quorate, ManagedCluster cluster) {
                 .until(() -> whole(status()));
     }
 
-    /// Until the member on a host is seen to be cut off: what was done to it has had its effect.
+    /// Waits until the member on a host is reported as partitioned.
     public void awaitPartitioned(String host) {
-        Awaitility.await(host + " alone")
+        Awaitility.await(host + " is partitioned")
                 .atMost(DEADLINE)
                 .pollInterval(Duration.ofMillis(50))
                 .until(() ->
@@ -121,11 +121,11 @@ public record Watched(Quorate quorate, ManagedCluster cluster) {
                                 .equals("PARTITIONED"));
     }
 
-    /// The same where members end more often than a daemon starts them within the hour: a person
-    /// helps.
+    /// Waits for three healthy voters, starting members manually if they exceed the daemon's hourly
+    /// restart limit.
     public void awaitWholeWithHelp() {
         var patient = System.nanoTime() + PATIENCE.toNanos();
-        Awaitility.await("whole, with a person's help")
+        Awaitility.await("three healthy voters, with manual restarts")
                 .atMost(DEADLINE)
                 .until(() -> {
                     var code = decision().path("code").asString("");
@@ -137,12 +137,12 @@ public record Watched(Quorate quorate, ManagedCluster cluster) {
         awaitWhole();
     }
 
-    /// As a person does.
+    /// Runs `member start` for all members.
     public void startAll() {
         here().run("member", "start", "-c", cluster.name(), "--yes");
     }
 
-    /// The disk of a member is full until etcd has ended of that.
+    /// Fills a member's disk until etcd exits, then frees the space.
     public void fillTheDiskOf(String host) throws Exception {
         var other =
                 ManagedCluster.each(status(), "host").stream()
@@ -153,7 +153,7 @@ public record Watched(Quorate quorate, ManagedCluster cluster) {
             awaitWholeWithHelp();
             var process = cluster.process(host);
             volume.fill();
-            Awaitility.await("the end of the member on " + host)
+            Awaitility.await("exit of the member on " + host)
                     .atMost(DEADLINE)
                     .pollInterval(Duration.ofMillis(50))
                     .until(() -> {
@@ -167,7 +167,7 @@ public record Watched(Quorate quorate, ManagedCluster cluster) {
         awaitWholeWithHelp();
     }
 
-    /// Writes a large value by the member on this host, if there is a quorum.
+    /// Writes a large value through the member on this host, if the cluster has quorum.
     public void writeMuchBy(String host) {
         var member = member(status(), seen -> seen.path("host").asString().equals(host));
         try {
@@ -177,7 +177,7 @@ public record Watched(Quorate quorate, ManagedCluster cluster) {
                     "large-" + System.nanoTime(),
                     "v".repeat(LARGE_BYTES));
         } catch (IllegalStateException noQuorumAnyMore) {
-            // What was wanted is near.
+            // Expected once the disks are full.
         } catch (IOException | InterruptedException e) {
             throw new AssertionError(e);
         }
@@ -192,7 +192,7 @@ public record Watched(Quorate quorate, ManagedCluster cluster) {
         return ManagedCluster.members(status).filter(wanted).findFirst().orElseThrow();
     }
 
-    /// The operations and decisions of this kind, as the history tells them.
+    /// Returns the history items of this kind.
     public List<JsonNode> history(String kind) {
         return history(item -> item.path("kind").asString().equals(kind));
     }
@@ -204,18 +204,18 @@ public record Watched(Quorate quorate, ManagedCluster cluster) {
                 .toList();
     }
 
-    /// Whether anybody has removed this member, by the journal itself: who waits for that asks
-    /// every few milliseconds, and commands that tell the history would take a whole processor.
+    /// Returns whether this member was removed. Reads the journal directly, because polling
+    /// `cluster history` every few milliseconds would use a whole CPU.
     public boolean hasRemoved(JsonNode member) throws IOException {
         return cluster.hasDone("RemoveMember", member.path("name").asString());
     }
 
-    /// How many steps of this kind the daemon has done.
+    /// Counts the daemon's completed steps whose description starts with the prefix.
     public long stepsDone(String prefix) {
         return stepsDone(history("repair"), prefix);
     }
 
-    /// How many of them anybody has done.
+    /// Counts the matching steps of both the daemon and commands.
     public long stepsDoneByAnybody(String prefix) {
         return stepsDone(history(_ -> true), prefix);
     }
@@ -228,8 +228,7 @@ public record Watched(Quorate quorate, ManagedCluster cluster) {
                 .count();
     }
 
-    /// Waits until the daemon refuses with this code, and goes on refusing for longer than a lost
-    /// member would be given.
+    /// Waits until the daemon has refused with this code for longer than the grace period.
     public JsonNode awaitRefusal(String code) {
         awaitDecision(code, decision -> decision.path("code").asString("").equals(code));
         Awaitility.await("still " + code)
@@ -240,9 +239,11 @@ public record Watched(Quorate quorate, ManagedCluster cluster) {
         return decision();
     }
 
-    /// Waits until nothing is left to be said.
+    /// Waits until the daemon reports the cluster as healthy.
     public void awaitContent() {
-        awaitDecision("content", decision -> decision.path("kind").asString().equals("healthy"));
+        awaitDecision(
+                "a healthy cluster",
+                decision -> decision.path("kind").asString().equals("healthy"));
     }
 
     public static void signal(long pid, String signal) throws IOException, InterruptedException {

@@ -1,4 +1,4 @@
-/// The daemon heals clusters of real members, and leaves alone what is no loss.
+/// Tests of the daemon's automatic repair against real etcd processes.
 @NullMarked
 package dev.quorate.tests.healing;
 

@@ -22,15 +22,14 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/// One cluster of each version from create to destroy. What the product says of it is what etcd's
-/// own command line says, and that command line works as soon as the product has set up a shell for
-/// it.
+/// Compares `cluster status` with etcdctl in a shell set up by `cluster env`, from creation to
+/// destruction of a cluster.
 class AgainstEtcdctlIT {
     private static final JsonMapper JSON = new JsonMapper();
     private static final int SETTLED_TRIES_MAX = 10;
     private static final int SHELL_DEADLINE_SECONDS = 60;
 
-    /// What a person types first.
+    /// The documented shell setup.
     private static final String SET_UP = "set -e; eval \"$(quorate cluster env -c same)\"\n";
 
     private static final String LOOK =
@@ -42,14 +41,14 @@ class AgainstEtcdctlIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @Test
-    void saysWhatEtcdctlSaysAndLeavesNothingBehind() throws Exception {
+    void statusMatchesEtcdctlAndDestroyLeavesNoProcesses() throws Exception {
         saysWhatEtcdctlSays("3.6.16");
     }
 
     @Tag("full")
     @ParameterizedTest
     @ValueSource(strings = {"3.4.23", "3.5.35", "3.7.3"})
-    void saysAlikeWhatEtcdctlOfOtherVersionsSays(String version) throws Exception {
+    void statusMatchesEtcdctlOnOtherVersions(String version) throws Exception {
         saysWhatEtcdctlSays(version);
     }
 
@@ -77,7 +76,7 @@ class AgainstEtcdctlIT {
         assertThat(asides.path("items").size()).isEqualTo(3);
     }
 
-    /// How old the newest point is changes whenever one asks.
+    /// Removes the RPO, which changes with every call.
     private static JsonNode withoutAges(JsonNode status) {
         if (status.path("protection") instanceof ObjectNode protection) {
             protection.remove("rpoSeconds");
@@ -87,9 +86,8 @@ class AgainstEtcdctlIT {
 
     private record Said(JsonNode status, List<String> etcdctl) {}
 
-    /// Both sides of one moment: indexes move by themselves for a while after members have started,
-    /// so etcdctl is asked between two reports that are equal. To list alarms is no look: etcdctl's
-    /// question goes through the log.
+    /// Runs etcdctl between two identical status reports, because Raft indexes keep changing for a
+    /// while after startup. Does not list alarms, since that writes to the Raft log.
     private Said settled(ManagedCluster cluster) throws IOException, InterruptedException {
         for (var tries = 0; tries < SETTLED_TRIES_MAX; tries++) {
             var before = withoutAges(cluster.status());
@@ -98,11 +96,11 @@ class AgainstEtcdctlIT {
                 return new Said(before, etcdctl);
             }
         }
-        throw new AssertionError("the cluster does not come to rest");
+        throw new AssertionError("the cluster status did not stabilize");
     }
 
-    /// A real shell with nothing of etcd on its path but what the product puts there. Nothing may
-    /// complain.
+    /// Runs a script with only Quorate and system tools on the PATH, and asserts that standard
+    /// error is empty.
     private List<String> shell(String script) throws IOException, InterruptedException {
         var out = Files.createTempFile("shell", ".out");
         var err = Files.createTempFile("shell", ".err");

@@ -20,12 +20,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// What no member may ever do: vote without its memory, or with that of an earlier life.
+/// Tests that a member never votes without its data, or with the data of another cluster.
 class AmnesiaIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @Test
-    void twoWipedMembersNeverFormAQuorumWhileTheThirdIsDown() throws Exception {
+    void twoWipedMembersNeverFormQuorumWhileThirdIsDown() throws Exception {
         var cluster = quorate.create("amnesia", 3, "3.6.16");
         try (var writer = Writer.to(cluster)) {
             writer.awaitProgress();
@@ -35,7 +35,7 @@ class AmnesiaIT {
             hide(cluster, "local-2");
             var third = hide(cluster, "local-3");
 
-            // Its host is down, data and record out of sight.
+            // Simulate a host that is down: neither data nor identity record is visible.
             var record = move(record(cluster, "local-3"), third.resolve("record.json"));
             quorate.run("member", "start", "-c", "amnesia")
                     .expectRefusal(6, "amnesia-1 on local-1: its data is missing", "Nothing was");
@@ -49,14 +49,14 @@ class AmnesiaIT {
                             "quorate restore plan -c amnesia");
             expectNothingStarted(cluster, List.of("local-1", "local-2", "local-3"));
 
-            // Back again, it may start on its own data, and nobody else may.
+            // The host is back. Only its member may start.
             move(record, record(cluster, "local-3"));
             bringBack(cluster, "local-3", third);
             quorate.run("cluster", "apply", "-c", "amnesia", "--yes")
                     .expectRefusal(6, "quorum lost", "the data of amnesia-1, amnesia-2 is missing");
             expectNothingStarted(cluster, List.of("local-1", "local-2"));
 
-            // With one of the others it is a quorum, and has lost nothing.
+            // A second member with its data restores quorum, and no write is lost.
             bringBack(cluster, "local-1", kept);
             quorate.done("cluster", "apply", "-c", "amnesia", "--yes");
             var status = cluster.status();
@@ -68,7 +68,7 @@ class AmnesiaIT {
     }
 
     @Test
-    void aWipedMemberDoesNotVoteForALaggingOne() throws Exception {
+    void wipedMemberDoesNotVoteForLaggingMember() throws Exception {
         var cluster = quorate.create("lagging", 3, "3.6.16");
         quorate.done("member", "stop", "lagging-3", "-c", "lagging", "--yes");
         try (var writer = Writer.to(cluster)) {
@@ -78,11 +78,11 @@ class AmnesiaIT {
             hide(cluster, "local-1");
             var second = hide(cluster, "local-2");
 
-            // Wiped 1 and lagging 3 would be a quorum that has seen none of the writes.
+            // Wiped member 1 and lagging member 3 would form a quorum that has none of the writes.
             quorate.done("member", "start", "lagging-3", "-c", "lagging");
             quorate.run("member", "start", "lagging-1", "-c", "lagging")
                     .expectRefusal(6, "its ID must not be reused", "quorate restore plan");
-            // A member without a quorum does not serve its clients at all after a start.
+            // A member that starts without quorum serves no client requests.
             quorate.run("member", "replace", "lagging-1", "-c", "lagging", "--yes")
                     .expectRefusal(10, "cannot get the member list of cluster \"lagging\"");
             expectNothingStarted(cluster, List.of("local-1", "local-2"));
@@ -97,7 +97,7 @@ class AmnesiaIT {
 
     @Tag("full")
     @Test
-    void aMemberOfAnEarlierLifeCannotJoinItsNamesake() throws Exception {
+    void dataOfDestroyedClusterCannotJoinRecreatedCluster() throws Exception {
         var first = quorate.create("reborn", 3, "3.6.16");
         var before = first.status();
         var specification =
@@ -140,10 +140,10 @@ class AmnesiaIT {
         }
     }
 
-    /// As where nobody told the hosts of the old cluster to stop, or where one of them comes back.
+    /// Covers hosts of the old cluster that were never stopped or that come back.
     @Tag("full")
     @Test
-    void membersOfTheOldClusterStayApartFromTheRestoredOne() throws Exception {
+    void membersOfOldClusterCannotJoinRestoredCluster() throws Exception {
         var manager = new InProcess(quorate.home());
         manager.done("cluster", "create", "old", "--local", "3", "--etcd-version", "3.6.16");
         var old = quorate.cluster("old", "3.6.16");
@@ -170,7 +170,7 @@ class AmnesiaIT {
             }
             writer.awaitProgress();
 
-            // A twin of an old member comes up in the place of a restored one.
+            // Start a copy of an old member in place of a restored member.
             var twin = new Disk(old, "local-3").copy();
             young.process("local-3").kill();
             var own = hide(young, "local-3");
@@ -195,14 +195,15 @@ class AmnesiaIT {
         }
     }
 
-    /// A member that runs among strangers never answers: it costs the deadline, more than once.
+    /// Uses a short deadline, because a member with foreign data never responds and times out
+    /// several times.
     private static JsonNode status(InProcess manager, String cluster) {
         return manager.run("cluster", "status", cluster, "--deadline", "5s", "-o", "json").json();
     }
 
-    /// Moves the data of a member where the product does not see it.
+    /// Moves a member's data out of its data directory.
     ///
-    /// @return where it is now
+    /// @return the new location
     private static Path hide(ManagedCluster cluster, String host) throws IOException {
         var hidden = Files.createTempDirectory(cluster.quorate().home(), "hidden-");
         move(cluster.dataDirectory(host).resolve("member"), hidden.resolve("member"));

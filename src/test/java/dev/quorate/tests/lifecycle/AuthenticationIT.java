@@ -12,8 +12,8 @@ import org.junit.jupiter.params.provider.FieldSource;
 
 import java.nio.file.Path;
 
-/// Authentication is a matter of etcd's own users and roles. It must neither pass for a dead member
-/// nor be met with anything but plain words.
+/// Tests clusters with etcd authentication enabled. Members must not be reported as down, and
+/// permission errors must explain the fix.
 class AuthenticationIT {
     private static final String[] ROOT = {"--user", "root:sesame"};
 
@@ -35,7 +35,7 @@ class AuthenticationIT {
 
     @ParameterizedTest
     @FieldSource("dev.quorate.tests.fixture.EtcdPrograms#VERSIONS")
-    void membersStayHealthyAndWhatIsDeniedIsSaidWithTheWayOut(String version) {
+    void membersStayHealthyAndPermissionErrorShowsRemedy(String version) {
         quorate.done("cluster", "create", "dev", "--local", "1", "--etcd-version", version);
         etcdctl("put", "k", "v");
         etcdctl("user", "add", "root:sesame");

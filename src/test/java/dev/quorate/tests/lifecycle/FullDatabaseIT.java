@@ -16,17 +16,17 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A database that has reached its quota.
+/// Tests a database that has reached its quota.
 class FullDatabaseIT {
     private static final int VALUE_BYTES = 1 << 20;
 
-    /// The quota is the least that a specification admits.
+    /// Enough to exceed the smallest quota that a spec allows.
     private static final int VALUES_MAX = 20;
 
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @Test
-    void theAlarmIsShownAsEtcdctlShowsIt(@TempDir Path directory) throws Exception {
+    void statusReportsSameAlarmAsEtcdctl(@TempDir Path directory) throws Exception {
         var cluster = create(directory);
         fill(cluster);
 
@@ -41,10 +41,9 @@ class FullDatabaseIT {
                 .contains("memberID:%s alarm:NOSPACE".formatted(Long.toUnsignedString(id)));
     }
 
-    /// In the order in which the daemon says to type it.
+    /// Runs the commands in the order that `cluster status` suggests.
     @Test
-    void thereIsRoomAgainAfterCompactionAndDefragmentation(@TempDir Path directory)
-            throws Exception {
+    void compactionAndDefragmentationFreeSpace(@TempDir Path directory) throws Exception {
         var cluster = create(directory);
         fill(cluster);
         assertThat(quorate.run("cluster", "status", "full", "--deadline", "10s").expect(3).err())
@@ -96,7 +95,7 @@ class FullDatabaseIT {
                         quorate.home().resolve("data").resolve("full").resolve("local-1"));
     }
 
-    /// @return how many values there was room for
+    /// Writes until the quota is reached and returns the number of values written.
     private static int fill(ManagedCluster cluster) throws Exception {
         var etcdctl = new Etcdctl(cluster.programs(), cluster.tls());
         var endpoint = cluster.endpoints().getFirst();

@@ -7,12 +7,12 @@ import dev.quorate.tests.fixture.Quorate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Two commands at once on one cluster.
+/// Tests concurrent commands.
 class HeldClusterIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @Test
-    void aSecondCommandIsToldWhoHoldsTheClusterUntilTheFirstIsDead() throws Exception {
+    void secondCommandReportsLockOwnerOrWaitsForLock() throws Exception {
         var cluster = quorate.create("held", 1, "3.6.16");
         var lines = cluster.journalLines();
         var first = quorate.begin("cluster", "scale", "3", "-c", "held", "--yes");
@@ -22,7 +22,7 @@ class HeldClusterIT {
         var second = quorate.run("member", "stop", "held-1", "-c", "held", "--yes");
         var shown = cluster.status();
 
-        assertThat(first.works()).as("the first command still works").isTrue();
+        assertThat(first.works()).as("the first command is still running").isTrue();
         second.expectRefusal(
                 9,
                 "cluster scale 3 -c held by",
@@ -44,7 +44,7 @@ class HeldClusterIT {
     }
 
     @Test
-    void twoClustersThatAreCreatedAtOnceHavePortsOfTheirOwn() throws Exception {
+    void concurrentlyCreatedClustersGetDifferentPorts() throws Exception {
         var one = quorate.begin("cluster", "create", "one", "--local", "1");
         var other = quorate.begin("cluster", "create", "other", "--local", "1");
         one.await().expect(0);

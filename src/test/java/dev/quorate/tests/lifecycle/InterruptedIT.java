@@ -21,7 +21,7 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
-/// A person who presses Ctrl-C, or a system that ends its processes.
+/// Tests commands that are interrupted by Ctrl-C or SIGTERM.
 class InterruptedIT {
     private static final Duration DEADLINE = Duration.ofMinutes(5);
     private static final char CTRL_C = 3;
@@ -30,7 +30,7 @@ class InterruptedIT {
     @TempDir private Path directory;
 
     @Test
-    void aPersonAtATerminalIsToldHowItGoesOn() throws Exception {
+    void interruptedCreationPrintsCommandToResume() throws Exception {
         var cluster = quorate.cluster("typed", "3.6.16");
         var command = "quorate cluster create typed --local 1";
         var typing = type(command);
@@ -42,9 +42,9 @@ class InterruptedIT {
         quorate.done("cluster", "create", "typed", "--local", "1");
     }
 
-    /// The store takes the connection and answers nothing.
+    /// The backup store accepts the connection but never responds.
     @Test
-    void aPersonWhoWaitsNoLongerForABackupIsToldThatThereIsNone() throws Exception {
+    void interruptedBackupReportsThatNoBackupWasCreated() throws Exception {
         quorate.create("kept", 1, "3.6.16");
         try (var store = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             store.setSoTimeout(Math.toIntExact(DEADLINE.toMillis()));
@@ -61,9 +61,9 @@ class InterruptedIT {
         }
     }
 
-    /// At a terminal of its own.
+    /// Runs a command in a pseudo-terminal.
     private Process type(String command) throws IOException {
-        // Tests that a shell runs in the background ignore the signal, and so would their children.
+        // Background jobs of a shell ignore SIGINT, and child processes inherit that.
         return begin("", "env", "--default-signal=INT", "script", "-qec", command, "/dev/null");
     }
 
@@ -75,7 +75,7 @@ class InterruptedIT {
 
     @Test
     @Tag("full")
-    void aDemonstrationThatIsBrokenOffLeavesNothingBehind() throws Exception {
+    void terminatedDemoCleansUp() throws Exception {
         var stage = Files.createDirectory(directory.resolve("stage"));
         var demo = begin("-Djava.io.tmpdir=" + stage, "quorate", "demo");
         await(demo, () -> !MemberProcess.under(stage).isEmpty());

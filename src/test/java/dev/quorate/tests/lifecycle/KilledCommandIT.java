@@ -17,19 +17,18 @@ import tools.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 
-/// Commands killed with SIGKILL at one line of their journals after the other. Run again, each
-/// arrives where it would have arrived: nothing is there twice, nothing is lost, nobody is left
-/// over.
+/// Kills commands with SIGKILL at each line of their journal. Running the command again must
+/// complete it, with no duplicate steps, lost writes or orphaned members.
 @Tag("full")
 class KilledCommandIT {
-    /// What these commands write when nobody kills them is a few lines more: at the last ones they
-    /// may have ended before they are killed.
+    /// Slightly fewer than the lines of a complete run, because near the end a command may exit
+    /// before it is killed.
     private static final int LINES_CREATE = 18;
 
     private static final int LINES_REPLACE = 15;
     private static final int LINES_GROW = 18;
 
-    /// A removed member ends by itself; where it was quick, there is nothing to stop.
+    /// A removed member exits by itself, so the stop step may be missing.
     private static final int LINES_SHRINK = 9;
 
     @RegisterExtension private static final Quorate QUORATE = Quorate.forTheClass();
@@ -43,16 +42,16 @@ class KilledCommandIT {
         QUORATE.create("standing", 3, "3.6.16");
     }
 
-    /// A creation can also be killed before it has a journal: while it makes certificates.
+    /// Line 0 covers a kill before the journal exists, while certificates are being issued.
     @Test
-    void aKilledCreateFoundsOneClusterWhenItIsRunAgain() throws Exception {
+    void repeatingKilledCreateBootstrapsOneCluster() throws Exception {
         for (var lines = 0; lines < LINES_CREATE; lines++) {
             killCreate(lines);
         }
     }
 
     private static void killCreate(int lines) throws IOException, InterruptedException {
-        var cluster = QUORATE.cluster("founded-" + lines, "3.6.16");
+        var cluster = QUORATE.cluster("created-" + lines, "3.6.16");
         var command =
                 new String[] {
                     "cluster", "create", cluster.name(), "--local", "3", "--etcd-version", "3.6.16"
@@ -71,7 +70,7 @@ class KilledCommandIT {
     }
 
     @Test
-    void aKilledReplaceReplacesOnceWhenItIsRunAgain() throws Exception {
+    void repeatingKilledReplaceReplacesOneMember() throws Exception {
         var cluster = standing();
         var status = cluster.status();
         try (var writer = Writer.to(cluster)) {
@@ -97,11 +96,11 @@ class KilledCommandIT {
     }
 
     @Test
-    void aKilledScaleArrivesWhenItIsRunAgain() throws Exception {
+    void repeatingKilledScaleReachesTargetSize() throws Exception {
         try (var writer = Writer.to(standing())) {
             for (var lines = 1; lines < LINES_GROW; lines++) {
                 killScale(writer, 5, lines);
-                // It has fewer, which come round again.
+                // Shrinking has fewer lines, so cycle through them.
                 killScale(writer, 3, 1 + lines % (LINES_SHRINK - 1));
             }
             writer.verifyAllPresent(standing());
@@ -118,7 +117,7 @@ class KilledCommandIT {
     private static void killAndRepeat(long lines, String... command)
             throws IOException, InterruptedException {
         var cluster = standing();
-        // Dozens of members leave more than a small disk holds.
+        // The quarantined data of dozens of members would fill a small disk.
         cluster.deleteAsides();
         var before = cluster.journalLines();
         var first = QUORATE.begin(command);

@@ -15,20 +15,20 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
 
-/// A member whose disk is wiped never runs under its old id again, and is replaced while clients
-/// write.
+/// Tests that a wiped member never restarts with its old ID and can be replaced while a client
+/// writes.
 class LostDiskIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @Test
-    void aWipedMemberIsReplacedByANewOneUnderLoad() throws Exception {
+    void replacesWipedMemberUnderLoad() throws Exception {
         replacesAWipedMember("3.6.16");
     }
 
     @Tag("full")
     @ParameterizedTest
     @ValueSource(strings = {"3.4.23", "3.5.35", "3.7.3"})
-    void aWipedMemberIsReplacedAlikeOnOtherVersions(String version) throws Exception {
+    void replacesWipedMemberOnOtherVersions(String version) throws Exception {
         replacesAWipedMember(version);
     }
 

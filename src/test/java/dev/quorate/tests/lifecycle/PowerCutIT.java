@@ -20,7 +20,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// All members end at once, their data intact; and process numbers that go to strangers.
+/// Tests recovery after all members are killed with their data intact, and pid reuse by unrelated
+/// processes.
 class PowerCutIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
@@ -32,7 +33,7 @@ class PowerCutIT {
     }
 
     @Test
-    void bringsEverythingBackInAnyOrderAndSparesStrangers() throws Exception {
+    void restartsMembersInAnyOrderAndIgnoresReusedPids() throws Exception {
         var cluster = quorate.create("power", 3, "3.6.16");
         var before = cluster.status();
         try (var writer = Writer.to(cluster)) {
@@ -64,7 +65,7 @@ class PowerCutIT {
         quorate.done("member", "start", "power-1", "-c", "power");
         expectSameCluster(before, cluster.status());
 
-        // The pid file of a member that runs names a stranger: the member is found all the same.
+        // A running member is found even if its pid file names an unrelated process.
         namePid(cluster, "local-2", stranger);
         quorate.done("cluster", "destroy", "power", "--confirm", "power");
         assertThat(stranger.isAlive()).isTrue();
@@ -84,7 +85,7 @@ class PowerCutIT {
         return stranger;
     }
 
-    /// A pid file that is right in every respect, but for whose process it is.
+    /// Writes a valid pid file that names an unrelated process.
     private static void namePid(ManagedCluster cluster, String host, Process stranger)
             throws IOException {
         var stat = Files.readString(Path.of("/proc", "" + stranger.pid(), "stat"));

@@ -22,12 +22,12 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.stream.StreamSupport;
 
-/// Certificates that run out are replaced while clients write, and no member is restarted.
+/// Tests certificate renewal under load, without restarting members.
 class RenewalIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @Test
-    void allListenersServeTheNewCertificatesAndNoWriteIsLost() throws Exception {
+    void renewalUpdatesAllListenersWithoutLosingWrites() throws Exception {
         var cluster = quorate.create("renewed", 3, "3.6.16");
         var before = serials(certificates("renewed"));
         var processes = cluster.memberProcesses();
@@ -44,10 +44,10 @@ class RenewalIT {
                                     .isEqualTo(each.path("serial")));
             assertThat(cluster.memberProcesses()).containsExactlyInAnyOrderElementsOf(processes);
 
-            // The connections between members are older than the certificates; a new one is not.
+            // Existing peer connections predate the renewal. Restart a member to force new ones.
             cluster.process("local-1").kill();
             quorate.done("member", "start", "local-1", "-c", "renewed");
-            Awaitility.await("three members that serve")
+            Awaitility.await("three healthy members")
                     .atMost(Duration.ofMinutes(2))
                     .until(() -> cluster.status().path("health").asString().equals("HEALTHY"));
             writer.verifyAllPresent(cluster);
@@ -55,7 +55,7 @@ class RenewalIT {
     }
 
     @Test
-    void theDaemonRenewsWhatIsDue() throws Exception {
+    void daemonRenewsExpiringCertificates() throws Exception {
         var cluster = quorate.create("aged", 1, "3.6.16");
         issueWhatIsDue("aged");
         var before = serials(certificates("aged"));
@@ -63,7 +63,7 @@ class RenewalIT {
 
         var daemon = quorate.begin("daemon", "run", "--listen", "off");
 
-        Awaitility.await("certificates that are not due")
+        Awaitility.await("renewed certificates")
                 .atMost(Duration.ofMinutes(2))
                 .until(() ->
                         certificates("aged").stream()
@@ -78,7 +78,8 @@ class RenewalIT {
         daemon.kill();
     }
 
-    /// The authorities of a new cluster are an hour old, and of these less than a third is left.
+    /// Issues certificates with less than a third of their lifetime left. They fit the validity of
+    /// a new cluster's CAs, which are backdated by one hour.
     private void issueWhatIsDue(String name) throws IOException {
         var home = StateDirectory.open(quorate.home());
         try (var cluster =
@@ -95,7 +96,7 @@ class RenewalIT {
         }
     }
 
-    /// Those that members serve, to each other and to their clients.
+    /// Returns the members' peer and server certificates.
     private List<JsonNode> certificates(String cluster) {
         var items =
                 new InProcess(quorate.home())

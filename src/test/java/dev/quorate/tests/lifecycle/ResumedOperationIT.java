@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
-/// An operation whose time is over stops at a safe step, and its id is enough to go on with it.
+/// Tests that an operation that times out stops at a safe step and can be resumed by ID.
 class ResumedOperationIT {
     @TempDir private Path directory;
 
@@ -29,7 +29,7 @@ class ResumedOperationIT {
     }
 
     @Test
-    void goesOnWhereItStopped() {
+    void resumesTimedOutOperation() {
         var stopped =
                 quorate.run(
                         "cluster",

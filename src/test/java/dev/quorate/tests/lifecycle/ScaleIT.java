@@ -15,19 +15,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
 
-/// Growing and shrinking while clients write.
+/// Tests scaling up and down while a client writes.
 class ScaleIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @Test
-    void growsAndShrinksUnderLoadWithoutLosingAnAcknowledgedWrite() throws Exception {
+    void scalesUpAndDownWithoutLosingWrites() throws Exception {
         growsAndShrinks("3.6.16", List.of(3, 1));
     }
 
     @Tag("full")
     @ParameterizedTest
     @ValueSource(strings = {"3.4.23", "3.5.35", "3.6.16", "3.7.3"})
-    void growsToSevenAndShrinksAlikeOnAllVersions(String version) throws Exception {
+    void scalesToSevenAndBackOnAllVersions(String version) throws Exception {
         growsAndShrinks(version, List.of(3, 5, 7, 5, 3, 1));
     }
 

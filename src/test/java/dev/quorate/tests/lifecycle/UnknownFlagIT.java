@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// A member with a flag that its etcd does not have ends at once, so no plan may contain one.
+/// Tests that specs with unknown etcd flags are rejected. etcd would exit at startup.
 class UnknownFlagIT {
     @TempDir private Path directory;
 
@@ -27,7 +27,7 @@ class UnknownFlagIT {
         "3.7.3, experimental-compact-hash-check-time, in etcd 3.7.3 the flag is named"
                 + " compact-hash-check-time",
     })
-    void isRefusedWithItsPlaceBeforeAnythingIsCreated(String version, String flag, String remedy)
+    void createReportsFlagLocationAndCreatesNothing(String version, String flag, String remedy)
             throws IOException {
         var file = specification(version, flag);
         var home = directory.resolve("home");
@@ -49,7 +49,7 @@ class UnknownFlagIT {
 
     @ParameterizedTest
     @CsvSource({"plan", "apply"})
-    void isRefusedWhereItIsToBeApplied(String verb) throws IOException {
+    void planAndApplyRejectUnknownFlag(String verb) throws IOException {
         var home = new InProcess(directory.resolve("home"));
         home.done(
                 "cluster",

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// The account of acknowledged writes is only worth something if it finds what is missing.
+/// Tests that the [Writer] fixture detects lost writes.
 class WriterIT {
     @RegisterExtension private static final Quorate QUORATE = Quorate.forTheClass();
 
@@ -25,7 +25,7 @@ class WriterIT {
     }
 
     @Test
-    void findsNothingMissingWhereNothingIs() throws Exception {
+    void reportsNoLossWhenAllWritesArePresent() throws Exception {
         try (var writer = Writer.to(cluster())) {
             writer.verifyAllPresent(cluster());
             assertThat(writer.acknowledged()).isPositive();
@@ -33,7 +33,7 @@ class WriterIT {
     }
 
     @Test
-    void findsAWriteThatIsGoneAndOneThatWasChanged() throws Exception {
+    void reportsDeletedAndModifiedWrites() throws Exception {
         try (var writer = Writer.to(cluster())) {
             writer.stop();
             var endpoint = cluster().endpoints().getFirst();
@@ -45,7 +45,7 @@ class WriterIT {
                     .hasSize(2)
                     .anySatisfy(loss -> assertThat(loss).contains(mine.getFirst(), "is missing"))
                     .anySatisfy(loss ->
-                            assertThat(loss).contains(mine.getLast(), "other", "acknowledged was"));
+                            assertThat(loss).contains(mine.getLast(), "other", ", expected "));
             assertThatThrownBy(() -> writer.verifyAllPresent(cluster()))
                     .isInstanceOf(AssertionError.class)
                     .hasMessageContaining("is missing");

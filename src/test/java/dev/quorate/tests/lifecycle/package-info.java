@@ -1,4 +1,4 @@
-/// Clusters from their first member to their last, by command, on real processes.
+/// Tests of the cluster lifecycle commands against real etcd processes.
 @NullMarked
 package dev.quorate.tests.lifecycle;
 

@@ -1,6 +1,6 @@
 package dev.quorate.tests.model;
 
-/// The machine was too busy for what a sequence is about: it says nothing about etcd.
+/// Signals that a sequence is inconclusive because the machine was too busy to meet its timing.
 final class Disturbed extends Exception {
     private static final long serialVersionUID = 1;
 

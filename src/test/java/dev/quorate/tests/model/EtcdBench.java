@@ -24,26 +24,25 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// The bench with real processes on the loopback address.
+/// A [Bench] that runs real etcd processes on the loopback address.
 final class EtcdBench implements Bench, AutoCloseable {
     private static final Duration ANSWER_DEADLINE = Duration.ofMillis(2_500);
     private static final Duration REST_DEADLINE = Duration.ofSeconds(15);
 
-    /// etcd's `HealthInterval` and what two members may take to find each other beyond the moment
-    /// in which they were first seen at work.
+    /// etcd's `HealthInterval` plus the time that two running members may need to connect.
     private static final Duration CALM = Duration.ofMillis(5_700);
 
-    /// Before connections grow old.
+    /// Connections younger than this have not reached `HealthInterval`.
     private static final Duration YOUNG = Duration.ofMillis(4_700);
 
-    /// So long a state has to last in which somebody runs without serving: such a one may be about
-    /// to end.
+    /// How long a state with a running but unavailable member must last, because that member may be
+    /// about to exit.
     private static final Duration LASTING = Duration.ofMillis(400);
 
-    /// etcd gives a member a second to answer after it has removed itself.
+    /// etcd gives a member one second to respond after it has removed itself.
     private static final Duration LAST_WORDS = Duration.ofSeconds(2);
 
-    /// An id that no member has.
+    /// An ID that no member has.
     private static final String FOREIGN = "18193";
 
     private final HttpClient http;
@@ -67,12 +66,14 @@ final class EtcdBench implements Bench, AutoCloseable {
         this.listed = IntStream.range(0, founders).boxed().toList();
     }
 
-    /// @param directory an empty one, which the caller deletes
-    /// @param founders how many places are founded together
-    /// @param count how many there are
+    /// Creates a bench.
+    ///
+    /// @param directory an empty directory, which the caller deletes
+    /// @param founders the number of initial members
+    /// @param count the number of member slots
     static EtcdBench of(
             EtcdPrograms programs, HttpClient http, Path directory, int founders, int count) {
-        // A member that joins asks its peers in the order of their URLs.
+        // A joining member contacts its peers in URL order.
         var ports = IntStream.range(0, 2 * count).map(_ -> Ports.free()).sorted().toArray();
         var places = new ArrayList<Place>();
         for (var place = 0; place < count; place++) {
@@ -130,8 +131,8 @@ final class EtcdBench implements Bench, AutoCloseable {
         return "";
     }
 
-    /// An id is made of the URL and the second: an addition within the same second as the last one
-    /// would be refused for another reason than the one that is asked about.
+    /// Adds a member. The ID derives from the URL and the current second, so a second addition
+    /// within the same second would be refused for an unrelated reason.
     private String add(int through, int place, boolean learner)
             throws Disturbed, InterruptedException {
         await().atMost(ANSWER_DEADLINE)
@@ -148,7 +149,7 @@ final class EtcdBench implements Bench, AutoCloseable {
         return reply;
     }
 
-    /// One that removes itself may end before it can say so.
+    /// Removes a member. A member that removes itself may exit before it responds.
     private String remove(int through, int place) throws Disturbed, InterruptedException {
         var reply = request(through, "cluster/member/remove", id("ID", place));
         refuseAgeing();
@@ -165,7 +166,7 @@ final class EtcdBench implements Bench, AutoCloseable {
 
     private void refuseAgeing() throws Disturbed {
         if (young && voters > 1 && System.nanoTime() - startedAt > YOUNG.toNanos()) {
-            throw new Disturbed("asked too late after a start");
+            throw new Disturbed("request sent too long after a member started");
         }
     }
 
@@ -255,12 +256,12 @@ final class EtcdBench implements Bench, AutoCloseable {
         return coming.seen.told();
     }
 
-    /// An election that nobody caused forgets who holds which entries, and later steps depend on
-    /// that.
+    /// Rejects sequences with a spontaneous election. It resets the leader's replication progress,
+    /// on which later steps depend.
     private void noteTerm(Observed seen, String expected) throws Disturbed {
         var leads = leaderIn(expected);
         if (!leads.isEmpty() && leads.equals(leader) && !seen.term().equals(term)) {
-            throw new Disturbed("an election in term " + term);
+            throw new Disturbed("unexpected election in term " + term);
         }
         leader = leads;
         term = seen.term();
@@ -271,7 +272,7 @@ final class EtcdBench implements Bench, AutoCloseable {
         return star < 0 ? "" : look.substring(look.lastIndexOf(' ', star) + 1, star);
     }
 
-    /// On the way to a state that is expected.
+    /// Polls for an expected state.
     private final class Coming {
         private final String expected;
         private Observed seen = Observed.NOTHING;
@@ -322,7 +323,7 @@ final class EtcdBench implements Bench, AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(atExit);
         } catch (IllegalStateException e) {
-            // The machine is going down already, and the hook does the same.
+            // The JVM is already shutting down.
             killAll();
         }
     }

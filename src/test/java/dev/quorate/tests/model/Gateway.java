@@ -10,15 +10,17 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 
-/// One member's API as JSON over HTTP, which etcd offers beside gRPC: etcd's own words, without the
-/// product's reading of them.
+/// Calls a member's JSON gateway, which returns etcd's error messages without Quorate's
+/// interpretation.
 record Gateway(HttpClient http, int port) {
     private static final String OWN_WORDS = "etcdserver: ";
 
     sealed interface Answer {
         record Done(JsonNode body) implements Answer {}
 
-        /// @param words without the name of the server in front
+        /// An error from etcd.
+        ///
+        /// @param words the message without the `etcdserver: ` prefix
         record Refused(String words) implements Answer {}
 
         record Silence() implements Answer {}
@@ -38,7 +40,7 @@ record Gateway(HttpClient http, int port) {
                 return new Answer.Done(body);
             }
             var words = body.path("message").asString("");
-            // What is not etcd's own is its gateway's, which waits for the server to be ready.
+            // Other errors come from the gateway while it waits for the server to become ready.
             return words.startsWith(OWN_WORDS)
                     ? refusal(words.substring(OWN_WORDS.length()))
                     : new Answer.Silence();
@@ -49,7 +51,8 @@ record Gateway(HttpClient http, int port) {
 
     private static Answer refusal(String words) {
         return switch (words) {
-            // When a request ends without a decision depends on which deadline is the shorter.
+            // These all mean that the outcome is unknown. The message depends on which timeout
+            // expires first.
             case "request timed out",
                     "no leader",
                     "leader changed",

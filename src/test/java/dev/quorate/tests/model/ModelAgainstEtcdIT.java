@@ -17,15 +17,14 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// The same sequences of moves on the simulation's model of etcd and on real etcd: what comes of
-/// each step is the same.
+/// Runs the same sequences on the simulation's etcd model and on real etcd, and compares each step.
 class ModelAgainstEtcdIT {
     private static final int SEQUENCES = 85;
 
     @TempDir Path directory;
 
     @Test
-    void agreesOnSequencesOfEveryVersion() throws Exception {
+    void modelMatchesEtcdOnSampledSequences() throws Exception {
         var recorded = new ArrayList<Recording>();
         for (var version : EtcdPrograms.VERSIONS) {
             recorded.addAll(Recording.kept(version).subList(0, Recording.OFTEN));
@@ -35,7 +34,7 @@ class ModelAgainstEtcdIT {
 
     @Test
     @Tag("full")
-    void agreesOnEverySequence() throws Exception {
+    void modelMatchesEtcdOnRemainingSequences() throws Exception {
         var recorded = new ArrayList<Recording>();
         for (var version : EtcdPrograms.VERSIONS) {
             var all = Recording.kept(version);
@@ -52,16 +51,16 @@ class ModelAgainstEtcdIT {
                     results.stream().flatMap(result -> result.difference().stream()).toList();
             assertThat(differences).as(String.join("\n", differences)).isEmpty();
             assertThat(results)
-                    .as("played: the others say nothing about etcd")
+                    .as("conclusive sequences")
                     .hasSizeGreaterThanOrEqualTo(recorded.size() * 19 / 20);
         }
     }
 
-    /// Draws sequences anew and keeps what real etcd answers, in the sources:
-    /// `-Dmodel.record=true`. What lies there as it is drawn now is not played again.
+    /// With `-Dmodel.record=true`, generates sequences and records etcd's responses in the test
+    /// resources. Skips sequences whose recording is up to date.
     @Test
     @EnabledIfSystemProperty(named = "model.record", matches = "true")
-    void recordsWhatEtcdAnswers() throws Exception {
+    void recordsEtcdResponses() throws Exception {
         try (var playing = new Playing(directory)) {
             for (var version : EtcdPrograms.SUPPORTED) {
                 var drawn = new ArrayList<Recording>();
@@ -83,7 +82,7 @@ class ModelAgainstEtcdIT {
         }
     }
 
-    /// Each version has sequences of its own.
+    /// Gives each version different sequences.
     private static long firstSeed(String version) {
         return 1 + 1_000L * EtcdPrograms.SUPPORTED.indexOf(version);
     }

@@ -21,12 +21,12 @@ import java.util.TreeSet;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 
-/// What real members say of themselves.
+/// The cluster state that real members report.
 ///
-/// @param members as one that serves lists them; missing when nobody serves
-/// @param caughtUp whether everybody who follows the leader holds all of its entries
-/// @param allServe whether nobody runs who neither serves nor learns
-/// @param term by one that serves
+/// @param members the member list, or a missing node if no member serves requests
+/// @param caughtUp whether all followers have applied the leader's entries
+/// @param allServe whether every running member serves requests or is a learner
+/// @param term the Raft term of a serving member
 record Observed(String told, JsonNode members, boolean caughtUp, boolean allServe, String term) {
     static final Observed NOTHING = new Observed("", MissingNode.getInstance(), false, false, "");
 
@@ -34,7 +34,9 @@ record Observed(String told, JsonNode members, boolean caughtUp, boolean allServ
     private static final int MEMBERS_MAX = 8;
     private static final String NOBODY = "0";
 
-    /// @param status empty when it does not answer
+    /// The report of one member.
+    ///
+    /// @param status empty if the member does not respond
     private record Said(int place, Optional<JsonNode> status, boolean serves) {
         String text(String field) {
             return status.map(body -> body.path(field).asString("")).orElse("");

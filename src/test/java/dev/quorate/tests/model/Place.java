@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/// Where one real member runs, without TLS: a data directory, two ports, at most one process.
+/// A slot for one real member without TLS: a data directory, two ports and at most one process.
 final class Place {
     private static final int END_DEADLINE_SECONDS = 20;
 
@@ -40,7 +40,7 @@ final class Place {
         this.peerPort = peerPort;
     }
 
-    /// Which of the places a member of the member list is for.
+    /// Returns the index of the slot that a member list entry refers to.
     static int of(List<Place> places, JsonNode member) {
         var peerUrl = member.path("peerURLs").path(0).asString();
         return IntStream.range(0, places.size())
@@ -65,13 +65,12 @@ final class Place {
         return process != null && process.isAlive();
     }
 
-    /// Whether its process ends by itself within this time.
+    /// Returns whether the process exits within this time.
     boolean endsWithin(Duration time) throws InterruptedException {
         return process != null && process.waitFor(time.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /// Why its last process ended by itself, as the product reads the log; [Cause#NONE] when it did
-    /// not.
+    /// Classifies the log of a process that exited by itself. Returns [Cause#NONE] otherwise.
     Cause cause() {
         if (process == null || process.isAlive() || killed) {
             return Cause.NONE;
@@ -132,7 +131,7 @@ final class Place {
         try {
             if (!ending.waitFor(END_DEADLINE_SECONDS, TimeUnit.SECONDS)) {
                 throw new IllegalStateException(
-                        "%s (pid %d) does not end".formatted(name, ending.pid()));
+                        "%s (pid %d) did not exit".formatted(name, ending.pid()));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

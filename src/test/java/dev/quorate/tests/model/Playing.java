@@ -17,12 +17,12 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Gatherers;
 
-/// Plays sequences on the model and on real etcd, some side by side: most of their time they wait
-/// for connections to grow five seconds old.
+/// Runs sequences on the model and on real etcd. Several run in parallel, because they mostly wait
+/// for etcd's five-second health interval.
 final class Playing implements AutoCloseable {
     private static final int SIDE_BY_SIDE = Integer.getInteger("model.sidebyside", 8);
 
-    /// A sequence that a busy machine disturbed, or that came out otherwise once, is played again.
+    /// Inconclusive and mismatching sequences are retried.
     private static final int ATTEMPTS_MAX = 3;
 
     private final Path directory;
@@ -38,16 +38,17 @@ final class Playing implements AutoCloseable {
     private final AtomicInteger steps = new AtomicInteger();
     private final long begun = System.nanoTime();
 
-    /// @param etcd what real etcd answered, up to the first difference
-    /// @param difference between the model and etcd, for a person
+    /// The result of one sequence.
+    ///
+    /// @param etcd the responses of real etcd, up to the first difference
+    /// @param difference a description of the difference between the model and etcd
     record Result(Recording etcd, Optional<String> difference) {}
 
     Playing(Path directory) {
         this.directory = directory;
     }
 
-    /// @return without those for which the machine was too busy each time, also when they had it to
-    ///   themselves
+    /// Runs the sequences. Omits those that remain inconclusive even when run alone.
     List<Result> play(List<Recording> recorded) {
         var results = new ArrayList<Result>();
         recorded.stream()
@@ -68,7 +69,7 @@ final class Playing implements AutoCloseable {
             for (var attempt = 1; attempt < ATTEMPTS_MAX && !agreed(result); attempt++) {
                 again.incrementAndGet();
                 result.flatMap(Result::difference)
-                        .ifPresent(other -> System.out.println("played again: " + other));
+                        .ifPresent(other -> System.out.println("retrying: " + other));
                 result = playOnEtcd(model);
             }
             if (result.isEmpty()) {
@@ -79,7 +80,7 @@ final class Playing implements AutoCloseable {
             steps.addAndGet(model.steps().size());
             return result;
         } catch (Exception e) {
-            throw new IllegalStateException("cannot play " + recorded.text(), e);
+            throw new IllegalStateException("cannot run " + recorded.text(), e);
         }
     }
 
@@ -100,7 +101,7 @@ final class Playing implements AutoCloseable {
             return Optional.of(new Result(etcd, model.difference("the model", etcd, "etcd")));
         } catch (Disturbed e) {
             System.out.println(
-                    "disturbed: %s seed %d, %s"
+                    "inconclusive: %s seed %d, %s"
                             .formatted(model.version(), model.seed(), e.getMessage()));
             return Optional.empty();
         } finally {
@@ -109,7 +110,7 @@ final class Playing implements AutoCloseable {
     }
 
     String summary() {
-        return "%d sequences with %d steps in %d s; %d played again, %d not at all"
+        return "%d sequences with %d steps in %d s; %d retried, %d inconclusive"
                 .formatted(
                         sequences.get(),
                         steps.get(),

@@ -1,4 +1,4 @@
-/// The simulation's model of etcd, held against real etcd.
+/// Validates the simulation's etcd model against real etcd.
 @NullMarked
 package dev.quorate.tests.model;
 
