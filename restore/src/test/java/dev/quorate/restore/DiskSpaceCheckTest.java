@@ -1,5 +1,6 @@
 package dev.quorate.restore;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
@@ -24,6 +25,8 @@ class DiskSpaceCheckTest {
                 .doesNotThrowAnyException();
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(new DiskSpaceCheck(third, root, List.of(one, one, one))::requireRoom)
-                .withMessageContaining("%d are needed".formatted(4 * third + 3 * 128_000_000L));
+                .satisfies(refusal ->
+                        assertThat(refusal.details())
+                                .containsEntry("requiredBytes", 4 * third + 3 * 128_000_000L));
     }
 }

@@ -35,7 +35,7 @@ class EndedDaemonIT {
         Awaitility.await("the archiver follows")
                 .atMost(DEADLINE)
                 .pollInterval(Duration.ofMillis(200))
-                .until(() -> archiver().path("state").asString().equals("following"));
+                .until(() -> archiver().path("state").asString().equals("streaming"));
         var endpoint = scheduled.cluster().endpoints().getFirst();
         var written =
                 new JsonMapper()

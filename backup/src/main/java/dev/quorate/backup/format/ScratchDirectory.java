@@ -63,12 +63,13 @@ public record ScratchDirectory(Path directory) {
         long free = Files.getFileStore(directory).getUsableSpace();
         if (free < bytes) {
             throw new OperatorException(
-                    Failure.REFUSED,
-                    ErrorCode.SCRATCH_SPACE,
-                    "not enough space in %s: %s free, %s required"
-                            .formatted(directory, Text.size(free), Text.size(bytes)),
-                    "Nothing was changed.",
-                    "free up space in " + directory);
+                            Failure.REFUSED,
+                            ErrorCode.SCRATCH_SPACE,
+                            "not enough space in %s: %s free, %s required"
+                                    .formatted(directory, Text.size(free), Text.size(bytes)),
+                            "Nothing was changed.",
+                            "free up space in " + directory)
+                    .with("requiredBytes", bytes);
         }
     }
 

@@ -14,7 +14,7 @@ import java.util.Optional;
 ///
 /// @param revision the last revision that passed the read-back check
 /// @param store the identity of the store address
-public record ArchiveWatermark(int format, String lineage, long revision, Optional<String> store) {
+public record ArchiveWatermark(int format, String lineage, long revision, String store) {
     private static final int FORMAT = 1;
 
     /// Returns empty if nothing was archived from here or the file is corrupt.
@@ -31,14 +31,14 @@ public record ArchiveWatermark(int format, String lineage, long revision, Option
         var here = published.lineage().text();
         var before = read(spool).filter(mark -> mark.lineage().equals(here) && mark.isOf(store));
         if (before.isEmpty() || before.get().revision() < published.last()) {
-            var mark = new ArchiveWatermark(FORMAT, here, published.last(), Optional.of(store));
+            var mark = new ArchiveWatermark(FORMAT, here, published.last(), store);
             file(spool).write(mark);
         }
     }
 
     /// Returns whether this watermark applies to the store with the given identity.
     public boolean isOf(String identity) {
-        return store.map(identity::equals).orElse(true);
+        return store.equals(identity);
     }
 
     public LineageId lineageId() {

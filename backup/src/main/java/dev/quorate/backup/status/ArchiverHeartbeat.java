@@ -25,7 +25,7 @@ public record ArchiverHeartbeat(
         int format,
         Instant at,
         long pid,
-        Optional<String> namespace,
+        String namespace,
         String state,
         String lineage,
         long receivedRevision,
@@ -34,7 +34,7 @@ public record ArchiverHeartbeat(
         Optional<Instant> currentAsOf,
         int spooledSegments,
         long spooledBytes,
-        Optional<Boolean> usersChanged,
+        boolean usersChanged,
         String problem) {
     private static final int FORMAT = 1;
 
@@ -53,7 +53,7 @@ public record ArchiverHeartbeat(
                         FORMAT,
                         now,
                         ProcessHandle.current().pid(),
-                        Optional.of(ProcessStart.namespace()),
+                        ProcessStart.namespace(),
                         status.state().text(),
                         status.lineage().map(LineageId::text).orElse(""),
                         status.receivedRevision(),
@@ -62,7 +62,7 @@ public record ArchiverHeartbeat(
                         status.currentAsOf(),
                         status.spooledSegments(),
                         status.spooledBytes(),
-                        Optional.of(status.usersChanged()),
+                        status.usersChanged(),
                         status.problem().orElse("")));
     }
 
@@ -76,7 +76,7 @@ public record ArchiverHeartbeat(
                         FORMAT,
                         now,
                         ProcessHandle.current().pid(),
-                        Optional.of(ProcessStart.namespace()),
+                        ProcessStart.namespace(),
                         "failed",
                         last.map(ArchiverHeartbeat::lineage).orElse(""),
                         last.map(ArchiverHeartbeat::receivedRevision).orElse(0L),
@@ -85,7 +85,7 @@ public record ArchiverHeartbeat(
                         last.flatMap(ArchiverHeartbeat::currentAsOf),
                         last.map(ArchiverHeartbeat::spooledSegments).orElse(0),
                         last.map(ArchiverHeartbeat::spooledBytes).orElse(0L),
-                        last.flatMap(ArchiverHeartbeat::usersChanged),
+                        last.map(ArchiverHeartbeat::usersChanged).orElse(false),
                         problem));
     }
 
@@ -100,7 +100,7 @@ public record ArchiverHeartbeat(
         return !state.equals(ArchiverStatus.State.ENDED.text())
                 && !state.equals("failed")
                 && at.plus(FRESH).isAfter(now)
-                && (namespace.filter(other -> !other.equals(ProcessStart.namespace())).isPresent()
+                && (!namespace.equals(ProcessStart.namespace())
                         || ProcessHandle.of(pid).filter(ProcessHandle::isAlive).isPresent());
     }
 

@@ -6,7 +6,6 @@ import dev.quorate.backup.log.segment.LocalSegment;
 
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 
 /// The progress of a running archiver. Counters start at zero when the archiver starts.
@@ -63,19 +62,26 @@ public record ArchiverStatus(
     /// The archiver's current activity.
     public enum State {
         /// Reading the store to find the resume point.
-        STARTING,
+        STARTING("starting"),
         /// Looking for a member to watch.
-        CONNECTING,
-        FOLLOWING,
+        CONNECTING("connecting"),
+        /// Receiving changes from a member.
+        FOLLOWING("streaming"),
         /// Taking the base snapshot for a new chain.
-        TAKING_BASE,
+        TAKING_BASE("snapshotting"),
         /// Paused until uploads free space in the spool.
-        SPOOL_FULL,
-        ENDED;
+        SPOOL_FULL("spool full"),
+        ENDED("stopped");
+        // Stored in the heartbeat, so it must not depend on the constant's name.
+        private final String text;
+
+        State(String text) {
+            this.text = text;
+        }
 
         /// Returns the name that is displayed and stored.
         public String text() {
-            return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+            return text;
         }
     }
 }

@@ -32,14 +32,14 @@ public record LatestBackup(
         int format,
         String id,
         long revision,
-        Optional<Long> compactRevision,
+        long compactRevision,
         Instant takenAt,
-        Optional<Long> tookMillis,
+        long tookMillis,
         long storedBytes,
         String location,
-        Optional<String> store,
+        String store,
         String level,
-        Optional<Boolean> suspect,
+        boolean suspect,
         Optional<LatestBackup> before,
         List<LatestBackup> elsewhere) {
     private static final int FORMAT = 1;
@@ -48,9 +48,7 @@ public record LatestBackup(
     private static final int STORES_MAX = 8;
 
     public LatestBackup {
-        // An older program wrote none, and nothing less was ever published.
-        level = level == null ? VerificationLevel.STRUCTURE.text() : level;
-        elsewhere = elsewhere == null ? List.of() : List.copyOf(elsewhere);
+        elsewhere = List.copyOf(elsewhere);
     }
 
     /// @param folder the backup's folder, relative to the store address
@@ -72,16 +70,16 @@ public record LatestBackup(
                         FORMAT,
                         manifest.id().toString(),
                         manifest.revision(),
-                        Optional.of(manifest.compactRevision()),
+                        manifest.compactRevision(),
                         manifest.takenAt(),
-                        Optional.of(took.toMillis()),
+                        took.toMillis(),
                         manifest.stored().bytes(),
                         store + "/" + folder,
-                        Optional.of(store.identity()),
+                        store.identity(),
                         proof.map(VerificationRecord::level)
                                 .orElse(VerificationLevel.STRUCTURE)
                                 .text(),
-                        Optional.of(manifest.suspect()),
+                        manifest.suspect(),
                         before,
                         last.stream()
                                 .flatMap(LatestBackup::ofAllStores)
@@ -123,17 +121,16 @@ public record LatestBackup(
 
     /// Returns when the upload finished.
     public Instant storedAt() {
-        return takenAt.plusMillis(tookMillis.orElse(0L));
+        return takenAt.plusMillis(tookMillis);
     }
 
     /// Returns the last backup that a restore would select by default.
     public Optional<LatestBackup> choosable() {
-        return suspect.orElse(false) ? before : Optional.of(this);
+        return suspect ? before : Optional.of(this);
     }
 
     private boolean isIn(StoreAddress address) {
-        return store.map(address.identity()::equals)
-                .orElseGet(() -> location.startsWith(address + "/"));
+        return store.equals(address.identity());
     }
 
     /// Returns empty if no backup was taken or the file is corrupt.

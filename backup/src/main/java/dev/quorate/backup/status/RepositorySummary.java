@@ -26,28 +26,27 @@ import java.util.function.Function;
 /// @param at when the repository was read
 /// @param newest the newest snapshot that may be selected automatically
 /// @param window the newest restorable range of revisions
-/// @param proven the most recent verification at each level, lowest level first
+/// @param levels the most recent verification at each level, lowest level first
 /// @param storedBytes the total size of snapshots and segments
 /// @param restoreMillis the estimated time to restore the newest revision, based on earlier
 ///   restores; empty if none was comparable
-/// @param loose whether the newest archived changes have no base snapshot that may be selected
-///   automatically
+/// @param baseMissing whether the newest archived changes have no base snapshot that may be
+///   selected automatically
 /// @param store the identity of the store address
 public record RepositorySummary(
         int format,
         Instant at,
         Optional<Newest> newest,
         Optional<Window> window,
-        List<Proven> proven,
-        Optional<Long> storedBytes,
+        List<Proven> levels,
+        long storedBytes,
         Optional<Long> restoreMillis,
-        Optional<Boolean> loose,
-        Optional<String> store) {
+        boolean baseMissing,
+        String store) {
     private static final int FORMAT = 1;
 
     public RepositorySummary {
-        // An older program wrote none.
-        proven = proven == null ? List.of() : List.copyOf(proven);
+        levels = List.copyOf(levels);
     }
 
     /// Summarizes the snapshots that are verified at a level or higher.
@@ -112,11 +111,11 @@ public record RepositorySummary(
                 restorable.newest().stream()
                         .findFirst()
                         .flatMap(range -> window(range, restorable, catalogue)),
-                proven(catalogue, trusted),
-                Optional.of(storedBytes(catalogue, log, trusted)),
+                levels(catalogue, trusted),
+                storedBytes(catalogue, log, trusted),
                 restore.map(Duration::toMillis),
-                Optional.of(loose(log, restorable)),
-                Optional.of(store));
+                baseMissing(log, restorable),
+                store);
     }
 
     /// Orders items by time, but ranks future times lowest, because they come from a clock that ran
@@ -128,10 +127,10 @@ public record RepositorySummary(
 
     /// Returns whether this summary was read from the backup's store after the backup was uploaded.
     public boolean answersFor(LatestBackup backup) {
-        return store.isPresent() && store.equals(backup.store()) && at.isAfter(backup.storedAt());
+        return store.equals(backup.store()) && at.isAfter(backup.storedAt());
     }
 
-    private static boolean loose(LogCatalog log, RecoveryWindow restorable) {
+    private static boolean baseMissing(LogCatalog log, RecoveryWindow restorable) {
         return log.newest()
                 .filter(last -> restorable.find(last.lineage(), last.last()).isEmpty())
                 .isPresent();
@@ -146,8 +145,8 @@ public record RepositorySummary(
                 + log.segments().stream().mapToLong(entry -> entry.segment().objectBytes()).sum();
     }
 
-    private static List<Proven> proven(Catalog catalogue, VerifyingKey trusted) {
-        var proven = new ArrayList<Proven>();
+    private static List<Proven> levels(Catalog catalogue, VerifyingKey trusted) {
+        var levels = new ArrayList<Proven>();
         for (var level : VerificationLevel.values()) {
             var backups =
                     catalogue.backups().stream()
@@ -157,14 +156,14 @@ public record RepositorySummary(
                                             && backup.level().atLeast(level))
                             .toList();
             if (!backups.isEmpty()) {
-                proven.add(
+                levels.add(
                         new Proven(
                                 level.text(),
                                 newest(backups, backup -> backup.manifest().takenAt()),
                                 newest(backups, backup -> backup.provenAt(level))));
             }
         }
-        return proven;
+        return levels;
     }
 
     private static Instant newest(List<Backup> backups, Function<Backup, Instant> moment) {

@@ -13,13 +13,13 @@ class ArchiverHeartbeatTest {
     private static final Instant NOON = Instant.parse("2026-01-02T12:00:00Z");
 
     /// Returns a heartbeat with a PID that does not exist here.
-    private static ArchiverHeartbeat note(Optional<String> namespace) {
+    private static ArchiverHeartbeat note(String namespace) {
         return new ArchiverHeartbeat(
                 1,
                 NOON,
                 Integer.MAX_VALUE,
                 namespace,
-                "following",
+                "streaming",
                 "",
                 41,
                 41,
@@ -27,13 +27,13 @@ class ArchiverHeartbeatTest {
                 Optional.empty(),
                 0,
                 0,
-                Optional.empty(),
+                false,
                 "");
     }
 
     @Test
     void archiverInAnotherPidNamespaceIsRunningWhileHeartbeatIsFresh() {
-        var outside = note(Optional.of("pid:[1]"));
+        var outside = note("pid:[1]");
 
         assertThat(outside.running(NOON.plusSeconds(5))).isTrue();
         assertThat(outside.running(NOON.plusSeconds(15))).isFalse();
@@ -41,7 +41,6 @@ class ArchiverHeartbeatTest {
 
     @Test
     void exitedArchiverIsNotRunning() {
-        assertThat(note(Optional.of(ProcessStart.namespace())).running(NOON)).isFalse();
-        assertThat(note(Optional.empty()).running(NOON)).isFalse();
+        assertThat(note(ProcessStart.namespace()).running(NOON)).isFalse();
     }
 }

@@ -28,11 +28,10 @@ class LatestBackupTest {
     private static final StoreAddress STORE = new StoreAddress.Directory(Path.of("/store"));
 
     @TempDir private Path directory;
-    private Path records;
 
     @BeforeEach
     void records() throws IOException {
-        records = Files.createDirectory(directory.resolve("records"));
+        Files.createDirectory(directory.resolve("records"));
     }
 
     private LatestBackup take(long revision, String... suspicions) throws IOException {

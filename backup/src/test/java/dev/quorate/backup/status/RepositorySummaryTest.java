@@ -69,7 +69,7 @@ class RepositorySummaryTest {
                                 proof(VerificationLevel.HASHKV, 2),
                                 proof(VerificationLevel.STRUCTURE, 60)));
 
-        assertThat(survey.proven())
+        assertThat(survey.levels())
                 .extracting(Proven::level, Proven::verifiedAt)
                 .containsExactly(
                         tuple("checksum", day(60)),
@@ -97,6 +97,7 @@ class RepositorySummaryTest {
     void excludesUntrustedBackupsFromSize() {
         var planted = backup(SigningKey.create());
 
-        assertThat(survey(backup(OURS), planted).storedBytes()).contains(MANIFEST.stored().bytes());
+        assertThat(survey(backup(OURS), planted).storedBytes())
+                .isEqualTo(MANIFEST.stored().bytes());
     }
 }

@@ -48,7 +48,7 @@ public record ArchiveService(AppContext app, BackupScope scope) {
             long receivedRevision,
             long archivedRevision,
             Optional<Instant> currentAsOf,
-            Optional<Boolean> usersChanged,
+            boolean usersChanged,
             Optional<String> problem,
             @JsonIgnore Instant reportedAt) {
         boolean following() {

@@ -25,7 +25,7 @@ public final class LastBackup {
         return new HighWatermark(
                 id(cluster, address),
                 here.map(LastBackup::archived),
-                elsewhere.map(at -> new Elsewhere(at.store().orElseThrow(), archived(at))));
+                elsewhere.map(at -> new Elsewhere(at.store(), archived(at))));
     }
 
     private static Archived archived(ArchiveWatermark mark) {

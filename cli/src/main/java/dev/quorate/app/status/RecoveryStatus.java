@@ -86,7 +86,7 @@ public record RecoveryStatus(
     private boolean loose() {
         return survey.filter(answer ->
                         newest.filter(last -> last.takenAt().isAfter(answer.at())).isEmpty())
-                .flatMap(RepositorySummary::loose)
+                .map(RepositorySummary::baseMissing)
                 .orElse(false);
     }
 

@@ -89,7 +89,7 @@ public final class ArchiveStatusCommand extends RepositoryCommand {
                         : "not running (last state %s: %s)"
                                 .formatted(ago(archiver.reportedAt()), archiver.state());
         field("Archiver", state + archiver.problem().map("; "::concat).orElse(""));
-        if (archiver.running() && archiver.usersChanged().orElse(false)) {
+        if (archiver.running() && archiver.usersChanged()) {
             field("Auth", "users or roles changed; the next snapshot will include the change");
         }
     }

@@ -123,7 +123,7 @@ final class RecoveryMetrics {
                 meaning,
                 sight ->
                         sight.kept().survey().stream()
-                                .flatMap(survey -> survey.proven().stream())
+                                .flatMap(survey -> survey.levels().stream())
                                 .map(proven ->
                                         point(
                                                 seconds(moment.apply(proven)),
@@ -157,7 +157,9 @@ final class RecoveryMetrics {
                 sight ->
                         schedule(sight, kind).stream()
                                 .map(schedule ->
-                                        point(schedule.standing().troubles(), sight.cluster())));
+                                        point(
+                                                (double) schedule.standing().troubles(),
+                                                sight.cluster())));
     }
 
     private static Optional<Schedule> schedule(ClusterSample sight, JobType kind) {

@@ -75,7 +75,7 @@ final class StateMetrics {
                     ClusterMetrics.gauge(
                             "quorate_backup_duration_seconds",
                             "how long it took, from the choice of a member until it was read back",
-                            sight -> choosable(sight).flatMap(LatestBackup::tookMillis),
+                            sight -> choosable(sight).map(LatestBackup::tookMillis),
                             took -> took / MILLISECONDS),
                     ClusterMetrics.gauge(
                             "quorate_compact_revision",
@@ -88,8 +88,8 @@ final class StateMetrics {
                             Type.GAUGE,
                             List.of("cluster", "state"),
                             "1 for what the archiver of this process does now, 0 for the others:"
-                                    + " `starting`, `connecting`, `following`, `taking_base`,"
-                                    + " `spool_full`, `ended`",
+                                    + " `starting`, `connecting`, `streaming`, `snapshotting`,"
+                                    + " `spool_full`, `stopped`",
                             StateMetrics::states),
                     archive(
                             "quorate_archive_received_revision",
@@ -189,7 +189,7 @@ final class StateMetrics {
 
     private static Optional<Long> compacted(ClusterSample sight) {
         return Stream.of(
-                        sight.backup().flatMap(LatestBackup::compactRevision),
+                        sight.backup().map(LatestBackup::compactRevision),
                         sight.archive().flatMap(ArchiverStatus::compactRevision))
                 .flatMap(Optional::stream)
                 .max(Comparator.naturalOrder());
@@ -259,6 +259,6 @@ final class StateMetrics {
                                         point(
                                                 state == status.state(),
                                                 sight.cluster(),
-                                                state.name().toLowerCase(Locale.ROOT))));
+                                                state.text().replace(' ', '_'))));
     }
 }

@@ -33,7 +33,7 @@ final class StoreMetrics {
                     gauge(
                             "quorate_repo_bytes",
                             "what snapshots and archive of the cluster take in the store",
-                            sight -> sight.kept().survey().flatMap(RepositorySummary::storedBytes),
+                            sight -> sight.kept().survey().map(RepositorySummary::storedBytes),
                             bytes -> bytes),
                     gauge(
                             "quorate_restore_window_start_timestamp_seconds",

@@ -56,7 +56,8 @@ class ClusterStoreTest {
                 """
                 {"format": 1, "id": "20260102T030405.678Z-41", "revision": 41,
                  "takenAt": "2026-01-02T03:04:05.678Z", "storedBytes": 4096,
-                 "location": "file://%s/dev/snapshots/x/",
+                 "location": "file://%1$s/dev/snapshots/x/", "store": "file://%1$s",
+                 "compactRevision": -1, "tookMillis": 0, "suspect": false,
                  "level": "structure", "elsewhere": []}
                 """
                         .formatted(store));
@@ -73,7 +74,8 @@ class ClusterStoreTest {
                         refusal -> {
                             assertThat(refusal.code()).isEqualTo(ErrorCode.STORE_NOT_MOUNTED);
                             assertThat(refusal.problem()).contains("20260102T030405.678Z-41");
-                            assertThat(refusal.remedy()).endsWith("mkdir -m 700 -p " + folder);
+                            assertThat(refusal.remedy())
+                                    .contains("\nmkdir -m 700 -p " + folder + "  # ");
                         });
 
         Files.createDirectory(folder);

@@ -61,6 +61,7 @@ class LastBackupTest {
                 """
                 {"format": 1, "id": "%s", "revision": 40, "takenAt": "%s", "storedBytes": 4096,
                  "location": "%s/dev/", "store": "%s",
+                 "compactRevision": -1, "tookMillis": 0, "suspect": false,
                  "level": "structure", "elsewhere": []}
                 """
                         .formatted(BACKUP, BACKUP.takenAt(), store, store.identity()));
@@ -108,18 +109,5 @@ class LastBackupTest {
                 "s3://backups",
                 StoreAddress.Options.parse(
                         Optional.of(server), Optional.empty(), true, Optional.empty()));
-    }
-
-    @Test
-    void watermarkWithoutStoreAppliesToEveryStore() throws IOException {
-        write(
-                "spool",
-                "archived.json",
-                """
-                {"format": 1, "lineage": "00000000000000c1-aa", "revision": 41}
-                """);
-
-        var next = new StoreAddress.Directory(directory.resolve("next"));
-        assertThat(LastBackup.highest(cluster, next).archived()).contains(ARCHIVED);
     }
 }

@@ -6,6 +6,7 @@ import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.cli.Shell;
+import dev.quorate.manager.host.local.ProcessStart;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,8 +40,12 @@ class RecoveryStatusTest {
                     """
                     {"format": 1, "id": "newest", "revision": 41, "takenAt": "%s",
                      "storedBytes": 4096, "location": "file:///store", "suspect": %s,
+                     "compactRevision": -1, "tookMillis": 0,
+                     "store": "file:///store", "level": "structure", "elsewhere": [],
                      "before": {"format": 1, "id": "good", "revision": 30, "takenAt": "%s",
-                                "storedBytes": 4096, "location": "file:///store"}}
+                                "storedBytes": 4096, "location": "file:///store",
+                                "compactRevision": -1, "tookMillis": 0, "suspect": false,
+                                "store": "file:///store", "level": "structure", "elsewhere": []}}
                     """
                             .formatted(newest, suspect, good));
 
@@ -65,7 +70,7 @@ class RecoveryStatusTest {
                             1,
                             now,
                             ProcessHandle.current().pid(),
-                            Optional.empty(),
+                            ProcessStart.namespace(),
                             "starting",
                             "",
                             0,
@@ -74,7 +79,7 @@ class RecoveryStatusTest {
                             Optional.empty(),
                             0,
                             0,
-                            Optional.empty(),
+                            false,
                             "the store does not answer");
 
             var protection =
@@ -115,10 +120,10 @@ class RecoveryStatusTest {
                             Optional.empty(),
                             Optional.of(new RepositorySummary.Window(now, now, 1, 90, holes)),
                             List.of(),
+                            0,
                             Optional.empty(),
-                            Optional.empty(),
-                            Optional.empty(),
-                            Optional.empty());
+                            false,
+                            "file:///store");
 
             var protection =
                     new RecoveryStatus(

@@ -373,7 +373,8 @@ class WhatToTypeNextTest {
                         .resolve("last-backup.json"),
                 """
                 {"format": 1, "id": "x", "revision": 41, "takenAt": "2026-03-01T11:00:00Z",
-                 "storedBytes": 4096, "location": "file:///store",
+                 "storedBytes": 4096, "location": "file:///store", "store": "file:///store",
+                 "compactRevision": -1, "tookMillis": 0, "suspect": false,
                  "level": "structure", "elsewhere": []}
                 """);
 
@@ -402,7 +403,9 @@ class WhatToTypeNextTest {
                         .resolve("last-backup.json"),
                 """
                 {"format": 1, "id": "x", "revision": 41, "takenAt": "2026-03-01T11:00:00Z",
-                 "storedBytes": 4096, "location": "file://%s/dev/snapshots/x/",
+                 "storedBytes": 4096, "location": "file://%1$s/dev/snapshots/x/",
+                 "store": "file://%1$s",
+                 "compactRevision": -1, "tookMillis": 0, "suspect": false,
                  "level": "structure", "elsewhere": []}
                 """
                         .formatted(home.store()));

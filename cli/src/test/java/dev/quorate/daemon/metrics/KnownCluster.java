@@ -96,7 +96,8 @@ record KnownCluster(FileClusterState home, ClusterSpec spec) {
                 """
                 {"format": 1, "id": "x", "revision": 41, "compactRevision": 12,
                  "takenAt": "2026-03-01T11:00:00Z", "tookMillis": 1500, "storedBytes": 4096,
-                 "location": "file:///store"}
+                 "location": "file:///store", "suspect": false,
+                 "store": "file:///store", "level": "structure", "elsewhere": []}
                 """);
         Files.writeString(
                 home.directory().resolve("records").resolve("store.json"),
@@ -108,9 +109,10 @@ record KnownCluster(FileClusterState home, ClusterSpec spec) {
                                       "reasons": ["compacted"]},
                                      {"firstRevision": 11, "lastRevision": 12,
                                       "reasons": ["removed by the retention policy"]}]},
-                 "proven": [{"level": "true", "takenAt": "2026-03-01T11:00:00Z",
+                 "levels": [{"level": "hashkv", "takenAt": "2026-03-01T11:00:00Z",
                              "verifiedAt": "2026-03-01T11:30:00Z"}],
-                 "storedBytes": 65536, "restoreMillis": 4200}
+                 "storedBytes": 65536, "restoreMillis": 4200, "baseMissing": false,
+                 "store": "file:///another"}
                 """);
         Files.writeString(
                 home.directory().resolve("records").resolve("last-drill.json"),

@@ -195,7 +195,9 @@ class MetricsServerTest {
                 record,
                 """
                 {"format": 1, "id": "y", "revision": 50, "takenAt": "2026-03-01T11:55:00Z",
-                 "storedBytes": 10, "location": "file:///store", "suspect": true, "before": %s}
+                 "storedBytes": 10, "location": "file:///store", "suspect": true, "before": %s,
+                 "compactRevision": 12, "tookMillis": 0,
+                 "store": "file:///store", "level": "structure", "elsewhere": []}
                 """
                         .formatted(Files.readString(record)));
         numbers.begin(known.home());

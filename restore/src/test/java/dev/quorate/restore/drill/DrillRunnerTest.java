@@ -105,9 +105,11 @@ class DrillRunnerTest {
 
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> runDrill(plan))
-                .withMessageContaining(
-                        "%d are needed"
-                                .formatted(fetched + rebuilt + MEMBERS * (rebuilt + 128_000_000L)));
+                .satisfies(refusal ->
+                        assertThat(refusal.details())
+                                .containsEntry(
+                                        "requiredBytes",
+                                        fetched + rebuilt + MEMBERS * (rebuilt + 128_000_000L)));
     }
 
     /// The fixture stores a manifest without its data.
@@ -117,7 +119,7 @@ class DrillRunnerTest {
 
         assertThat(drill.passed()).isFalse();
         assertThat(drill.problem().orElseThrow())
-                .contains("cannot restore the backup", "is damaged");
+                .contains("cannot restore the backup", "is corrupt");
         assertThat(damage)
                 .extracting(OperatorException::code)
                 .containsExactly(ErrorCode.BACKUP_DAMAGED);
