@@ -164,6 +164,7 @@ final class Runbook {
                 "");
         int members = commands.members();
         shell(commands.restore("plan", "--latest", commands.successor(), members));
+        text("", "If the plan is acceptable, run the restore:", "");
         shell(
                 commands.restore("run", "--latest", commands.successor(), members),
                 "quorate cluster status -c " + commands.successor());

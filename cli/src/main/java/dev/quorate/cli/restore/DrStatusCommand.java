@@ -48,7 +48,7 @@ public final class DrStatusCommand extends BaseCommand {
             } else {
                 terminal.data("No drills found for cluster \"%s\".".formatted(scope.name()));
                 if (scope.cluster().isPresent()) {
-                    terminal.note(store.completed("next:  quorate dr drill -c " + scope.name()));
+                    terminal.next(store.completed("quorate dr drill -c " + scope.name()));
                 }
             }
             return history.lastPassed() ? ExitCode.DONE : ExitCode.WARNINGS;

@@ -129,7 +129,7 @@ record KeyRestoreView(Terminal terminal, Format format) {
             terminal.data(
                     "Skipped %s that another client changed during the restore"
                             .formatted(Text.count(result.changedMeanwhile(), "key")));
-            terminal.note("next:  %s --dry-run".formatted(plan.command()));
+            terminal.next("%s --dry-run".formatted(plan.command()));
         }
     }
 

@@ -94,13 +94,13 @@ public final class RestoreRunCommand extends BaseCommand {
         RestoreView.details(result).forEach(terminal::note);
         result.cluster()
                 .ifPresent(name ->
-                        terminal.note(
-                                "next:  eval \"$(quorate cluster env -c %s)\"; etcdctl member list"
+                        terminal.next(
+                                "eval \"$(quorate cluster env -c %s)\"; etcdctl member list"
                                         .formatted(name)));
         result.file()
                 .ifPresent(file ->
-                        terminal.note(
-                                "next:  %s snapshot restore %s --data-dir DIR"
+                        terminal.next(
+                                "%s snapshot restore %s --data-dir DIR"
                                         .formatted(
                                                 version.restoresWithEtcdutl()
                                                         ? "etcdutl"

@@ -6,6 +6,8 @@ import dev.quorate.app.restore.RestoreContents;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreResult;
+import dev.quorate.restore.plan.RestorePoint;
+import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rebuild.KubernetesEncryptionKey;
 
 import java.util.ArrayList;
@@ -20,7 +22,7 @@ final class RestoreView {
         var point = preview.plan().choice();
         var base = preview.base();
         var lines = new ArrayList<String>();
-        lines.add(field("Target", target(preview.target(), point.revision())));
+        lines.add(field("Target", target(point)));
         preview.explanation().forEach(text -> lines.add(field("", text)));
         lines.add(
                 field(
@@ -102,14 +104,20 @@ final class RestoreView {
         return "%-10s %s".formatted(label, Text.printable(text));
     }
 
-    private static String target(RestorePreview.Target target, long revision) {
+    private static String target(RestorePoint point) {
         var resolved =
                 "revision "
-                        + revision
-                        + target.notAfter().map(time -> ", archived " + Text.time(time)).orElse("");
-        return target.requested().equals(Long.toString(revision))
-                ? resolved
-                : "%s: %s".formatted(target.requested(), resolved);
+                        + point.revision()
+                        + point.moment()
+                                .map(time -> ", archived " + Text.time(time.notAfter()))
+                                .orElse("");
+        return switch (point.target()) {
+            case RestoreTarget.Revision(_, var lineage) ->
+                    resolved + lineage.map(id -> " (lineage %s)".formatted(id)).orElse("");
+            case RestoreTarget.BeforeDelete target ->
+                    "%s (before the deletion of %s)".formatted(resolved, target.requested());
+            case RestoreTarget target -> "%s (%s)".formatted(resolved, target.requested());
+        };
     }
 
     private static String destination(RestorePreview.Reachable preview) {

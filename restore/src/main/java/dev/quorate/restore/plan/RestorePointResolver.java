@@ -3,6 +3,7 @@ package dev.quorate.restore.plan;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.backup.log.LogCatalog.Unusable;
@@ -188,7 +189,7 @@ public record RestorePointResolver(
                             Failure.TARGET_UNREACHABLE,
                             outside(before, after),
                             "cannot restore to %s: the recovery window does not cover that time"
-                                    .formatted(target.at()),
+                                    .formatted(Text.exactTime(target.at())),
                             holdings,
                             before,
                             after);
@@ -199,7 +200,7 @@ public record RestorePointResolver(
             throws IOException, InterruptedException {
         var limit = target.before().map(RestoreTarget.Time::at);
         var found = new DeleteSearch(holdings, log, bases).find(target.key(), limit);
-        var until = limit.map(time -> " before " + time).orElse("");
+        var until = limit.map(time -> " before " + Text.exactTime(time)).orElse("");
         if (found.isEmpty()) {
             return new Unreachable(
                     Failure.TARGET_UNREACHABLE,

@@ -17,7 +17,7 @@ final class TimeExplanation {
         text.add(
                 "%s resolves to revision %d%s."
                         .formatted(
-                                time,
+                                shown(time),
                                 found.revision(),
                                 found.last()
                                         .map(last -> ", committed " + between(last))
