@@ -1,19 +1,16 @@
 package dev.quorate.daemon;
 
-import dev.quorate.app.jobs.DaemonJobs;
+import dev.quorate.app.automation.AutomationService;
+import dev.quorate.app.automation.StoreProbeResult;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.SpoolState;
-import dev.quorate.daemon.metrics.StoreProbeResult;
-import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.file.FileClusterState;
-import dev.quorate.manager.state.file.StateDirectory;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,68 +18,50 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/// What a daemon remembers of its clusters: an archiver for each that asks for one, and the
-/// schedules of all.
+/// Runs the archivers, backup store probes and scheduled jobs of all clusters.
 final class BackupSupervisor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackupSupervisor.class);
 
-    /// Longer than an archiver needs to seal and store what it has.
-    private static final Duration END_PATIENCE = Duration.ofSeconds(30);
+    /// Longer than an archiver needs to close and upload its last segment.
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
-    private final StateDirectory home;
-    private final ClusterReconciler.Watch watch;
-    private final DaemonJobs duties;
-    private final InstantSource clock;
+    /// Without a probe, an idle cluster would notice a store outage only at its next snapshot.
+    private static final Duration STORE_PROBE_INTERVAL = Duration.ofMinutes(1);
+
+    private final AutomationService automation;
     private final JobDispatcher schedules;
     private final Map<String, Archiving> archiving = new ConcurrentHashMap<>();
-    private final Map<String, Worker> asking = new ConcurrentHashMap<>();
+    private final Map<String, Worker> storeProbes = new ConcurrentHashMap<>();
 
     private record Archiving(ArchiveLoop loop, Worker worker) {}
 
-    private BackupSupervisor(
-            StateDirectory home,
-            ClusterReconciler.Watch watch,
-            DaemonJobs duties,
-            InstantSource clock,
-            JobDispatcher schedules) {
-        this.home = home;
-        this.watch = watch;
-        this.duties = duties;
-        this.clock = clock;
-        this.schedules = schedules;
+    BackupSupervisor(AutomationService automation) {
+        this.automation = automation;
+        this.schedules = JobDispatcher.start(automation);
     }
 
-    static BackupSupervisor start(
-            StateDirectory home,
-            ClusterReconciler.Watch watch,
-            DaemonJobs duties,
-            InstantSource clock) {
-        return new BackupSupervisor(
-                home, watch, duties, clock, JobDispatcher.start(home, watch, duties, clock));
-    }
-
-    /// @param storeAnswers is told now and then what the cluster's store answers
-    void begin(FileClusterState cluster, Consumer<StoreProbeResult> storeAnswers) {
-        asking.put(
+    /// Starts the archiver, the store probe and the schedules of a cluster.
+    void begin(FileClusterState cluster, Consumer<StoreProbeResult> onStoreProbe) {
+        storeProbes.put(
                 cluster.name(),
-                Worker.inRounds(
-                        "store-of",
+                Worker.periodic(
+                        "store-probe",
                         cluster.name(),
-                        StoreHealthProbe.EVERY,
-                        new StoreHealthProbe(home, cluster, clock, storeAnswers)));
+                        STORE_PROBE_INTERVAL,
+                        () -> onStoreProbe.accept(automation.probeStore(cluster))));
         archive(cluster);
         schedules.begin(cluster);
     }
 
-    /// The archive alone: that of a destroyed cluster may still have to come into the store.
+    /// Starts only the archive loop. A destroyed cluster may still have segments to upload.
     void archive(FileClusterState cluster) {
         archive(cluster.name(), cluster);
     }
 
-    /// The same for those whose name another cluster has by now.
+    /// Uploads the segments left by earlier clusters of this name.
     void archiveRetired(String name) {
         try {
-            for (var cluster : home.retired(name)) {
+            for (var cluster : automation.directory().retired(name)) {
                 var key = cluster.directory().toString();
                 if (!archiving.containsKey(key) && SpoolState.of(cluster).segments() > 0) {
                     archive(key, cluster);
@@ -91,23 +70,25 @@ final class BackupSupervisor implements AutoCloseable {
         } catch (IOException unreadable) {
             LOG.atWarn()
                     .addKeyValue("cluster", name)
-                    .log("changes of an earlier one of its name may wait: {}", unreadable);
+                    .log(
+                            "cannot check earlier clusters of this name for segments to upload: {}",
+                            unreadable);
         }
     }
 
     private void archive(String key, FileClusterState cluster) {
-        var loop = new ArchiveLoop(home, cluster, watch, duties, clock);
+        var loop = new ArchiveLoop(automation, cluster);
         archiving.put(
                 key,
-                new Archiving(loop, Worker.start("archive-of", cluster.name(), loop, loop::end)));
+                new Archiving(loop, Worker.start("archive-loop", cluster.name(), loop, loop::end)));
     }
 
-    /// Sees to it that what persons change counts.
+    /// Picks up schedule changes.
     void update() {
         schedules.update();
     }
 
-    /// How far the archiver of a cluster is; empty when none runs here.
+    /// Returns the progress of a cluster's archiver, or empty if none is running in this process.
     Optional<ArchiverStatus> archiver(String cluster) {
         return Optional.ofNullable(archiving.get(cluster)).flatMap(each -> each.loop().status());
     }
@@ -115,18 +96,18 @@ final class BackupSupervisor implements AutoCloseable {
     void end(String cluster) throws InterruptedException {
         schedules.end(cluster);
         var archive = Optional.ofNullable(archiving.remove(cluster)).map(Archiving::worker);
-        var store = Optional.ofNullable(asking.remove(cluster));
+        var store = Optional.ofNullable(storeProbes.remove(cluster));
         var workers = Stream.concat(archive.stream(), store.stream()).toList();
         workers.forEach(Worker::end);
         for (var worker : workers) {
-            worker.await(END_PATIENCE);
+            worker.await(STOP_TIMEOUT);
         }
     }
 
     @Override
     public void close() throws InterruptedException {
         archiving.values().forEach(each -> each.worker().end());
-        asking.values().forEach(Worker::end);
+        storeProbes.values().forEach(Worker::end);
         schedules.close();
         for (var cluster : List.copyOf(archiving.keySet())) {
             end(cluster);

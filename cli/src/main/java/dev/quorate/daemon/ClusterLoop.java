@@ -2,7 +2,7 @@ package dev.quorate.daemon;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.app.automation.ReconcileSession;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -12,97 +12,87 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/// Watches one cluster, round after round. Whatever goes wrong in a round is said, and tried again
-/// after a pause that grows: a watch never ends by itself.
+/// Reconciles one cluster until it is asked to stop. A failed pass is reported and retried with
+/// backoff.
 final class ClusterLoop implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterLoop.class);
-    private static final Duration PAUSE_FIRST = Duration.ofSeconds(1);
-    private static final Duration PAUSE_MAX = Duration.ofMinutes(1);
 
     private final String name;
-    private final Opening opening;
-    private final Runnable failures;
-    private final CountDownLatch ended = new CountDownLatch(1);
-    private Duration pause = PAUSE_FIRST;
+    private final SessionFactory sessions;
+    private final Runnable onFailure;
+    private final CountDownLatch stopped = new CountDownLatch(1);
+    private final RetryDelay retry = new RetryDelay();
 
-    /// Opens what is watched; again after a failure, since its records may have changed.
-    interface Opening {
-        ClusterReconciler open() throws IOException;
+    /// Opens the cluster. It is called again after a failure, because the cluster's files may have
+    /// changed.
+    interface SessionFactory {
+        ReconcileSession open() throws IOException;
     }
 
-    /// @param failures is told of each round that something kept from being done
-    ClusterLoop(String name, Opening opening, Runnable failures) {
+    ClusterLoop(String name, SessionFactory sessions, Runnable onFailure) {
         this.name = name;
-        this.opening = opening;
-        this.failures = failures;
+        this.sessions = sessions;
+        this.onFailure = onFailure;
     }
 
-    /// Asks it to end after the step that it is at.
+    /// Requests a stop after the current step.
     void end() {
-        ended.countDown();
+        stopped.countDown();
     }
 
     @Override
     public void run() {
         try {
-            while (!over(Duration.ZERO)) {
-                watch();
+            while (!awaitStop(Duration.ZERO)) {
+                runSession();
             }
-        } catch (InterruptedException told) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void watch() throws InterruptedException {
-        try (var watcher = opening.open()) {
-            while (true) {
-                if (over(round(watcher))) {
-                    return;
-                }
-            }
-        } catch (OperatorException problem) {
-            if (problem.code() == ErrorCode.LOCK_LOST) {
-                // A command has the cluster, and will be done with it. Whoever began this loop ends
-                // it when it is the watch that was lost.
-                LOG.atInfo().addKeyValue("cluster", name).log(problem.problem());
-                var _ = over(PAUSE_FIRST);
+    private void runSession() throws InterruptedException {
+        try (var session = sessions.open()) {
+            while (!awaitStop(reconcile(session))) {}
+        } catch (OperatorException e) {
+            if (e.code() == ErrorCode.LOCK_LOST) {
+                // A command took the cluster lock and will release it. If the daemon lock was lost
+                // instead, the supervisor stops this loop.
+                LOG.atInfo().addKeyValue("cluster", name).log(e.problem());
+                var _ = awaitStop(RetryDelay.INITIAL);
                 return;
             }
-            failed(problem.problem(), problem);
-        } catch (IOException | RuntimeException | Error problem) {
-            failed(String.valueOf(problem), problem);
+            failed(e.problem(), e);
+        } catch (IOException | RuntimeException | Error e) {
+            failed(String.valueOf(e), e);
         }
     }
 
-    private Duration round(ClusterReconciler watcher) throws IOException, InterruptedException {
+    private Duration reconcile(ReconcileSession session) throws IOException, InterruptedException {
         try {
-            var next = watcher.round();
-            pause = PAUSE_FIRST;
-            return next;
-        } catch (OperatorException problem) {
-            if (problem.code() == ErrorCode.LOCK_LOST) {
-                throw problem;
+            var delay = session.reconcile();
+            retry.reset();
+            return delay;
+        } catch (OperatorException e) {
+            if (e.code() == ErrorCode.LOCK_LOST) {
+                throw e;
             }
-            failures.run();
-            watcher.say(problem);
-            return longerPause();
+            onFailure.run();
+            session.recordFailure(e);
+            return retry.next();
         }
     }
 
-    private void failed(String what, Throwable problem) throws InterruptedException {
-        failures.run();
-        LOG.atError().addKeyValue("cluster", name).setCause(problem).log("a round failed: " + what);
-        var _ = over(longerPause());
+    private void failed(String problem, Throwable cause) throws InterruptedException {
+        onFailure.run();
+        LOG.atError()
+                .addKeyValue("cluster", name)
+                .setCause(cause)
+                .log("reconcile failed: " + problem);
+        var _ = awaitStop(retry.next());
     }
 
-    private Duration longerPause() {
-        var now = pause;
-        var doubled = pause.multipliedBy(2);
-        pause = doubled.compareTo(PAUSE_MAX) > 0 ? PAUSE_MAX : doubled;
-        return now;
-    }
-
-    private boolean over(Duration pause) throws InterruptedException {
-        return ended.await(pause.toMillis(), TimeUnit.MILLISECONDS);
+    private boolean awaitStop(Duration timeout) throws InterruptedException {
+        return stopped.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 }

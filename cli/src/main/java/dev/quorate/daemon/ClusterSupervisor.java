@@ -1,13 +1,12 @@
 package dev.quorate.daemon;
 
 import dev.quorate.OperatorException;
+import dev.quorate.app.automation.AutomationService;
+import dev.quorate.app.automation.DaemonLock;
 import dev.quorate.app.jobs.DaemonJobs;
 import dev.quorate.daemon.metrics.Metrics;
-import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
-import dev.quorate.manager.control.ReconcileListener;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.file.FileClusterState;
 import dev.quorate.manager.state.file.FileStamp;
 import dev.quorate.manager.state.file.StateDirectory;
@@ -25,90 +24,94 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
-/// The clusters of a home, each watched on a thread of its own: one that is frozen, or whose
-/// records cannot be read, delays no other.
+/// Starts and stops the workers of each cluster in the state directory. Every cluster has its own
+/// threads, so a frozen or unreadable cluster delays no other.
 final class ClusterSupervisor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterSupervisor.class);
 
-    /// Longer than the longest step: to stop a member.
-    private static final Duration END_PATIENCE = Duration.ofSeconds(45);
+    /// Longer than the slowest step, which is stopping a member.
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(45);
 
-    private final StateDirectory home;
-    private final HeldLock hold;
+    /// Certificates are due with a third of their lifetime left, which is usually weeks.
+    private static final Duration RENEWAL_INTERVAL = Duration.ofMinutes(10);
+
+    private static final Duration LOG_ROTATION_INTERVAL = Duration.ofMinutes(5);
+    private final StateDirectory directory;
+    private final DaemonLock lock;
     private final ClusterReconciler.Binaries binaries;
-    private final Metrics numbers;
-    private final InstantSource clock;
+    private final Metrics metrics;
+    private final AutomationService automation;
     private final BooleanSupplier stopping;
     private final BackupSupervisor backups;
-    private final DaemonJobs duties;
     private final PeriodicTask logs;
     private final Map<String, Running> running = new HashMap<>();
     private final Map<String, FileStamp> stamps = new HashMap<>();
 
-    /// What keeps records from being read, by cluster: it is said once, and tried all the time.
+    /// The last read error of each cluster, so that a persistent error is logged only once.
     private final Map<String, String> problems = new HashMap<>();
 
     private final AtomicInteger count = new AtomicInteger();
-    private volatile boolean over;
-    private boolean unreadableSaid;
+    private volatile boolean closed;
+    private boolean lockErrorLogged;
 
-    private record Running(Worker watching, Worker renewing, String uid) {
+    private record Running(Worker reconciling, Worker renewing, String uid) {
         void end() {
-            watching.end();
+            reconciling.end();
             renewing.end();
         }
 
         void await() throws InterruptedException {
-            watching.await(END_PATIENCE);
-            renewing.await(END_PATIENCE);
+            reconciling.await(STOP_TIMEOUT);
+            renewing.await(STOP_TIMEOUT);
         }
     }
 
     ClusterSupervisor(
-            StateDirectory home,
-            HeldLock hold,
+            StateDirectory directory,
+            DaemonLock lock,
             ClusterReconciler.Binaries binaries,
-            DaemonJobs duties,
-            Metrics numbers,
+            DaemonJobs jobs,
+            Metrics metrics,
             InstantSource clock,
             BooleanSupplier stopping) {
-        this.home = home;
-        this.hold = hold;
+        this.directory = directory;
+        this.lock = lock;
         this.binaries = binaries;
-        this.numbers = numbers;
-        this.clock = clock;
+        this.metrics = metrics;
         this.stopping = stopping;
-        this.duties = duties;
-        this.backups = BackupSupervisor.start(home, watch(), duties, clock);
-        this.logs = LogRotator.start(home, watch(), clock);
-        numbers.archives(backups::archiver);
+        this.automation = new AutomationService(directory, new DaemonWatch(), jobs, clock);
+        this.backups = new BackupSupervisor(automation);
+        this.logs = new PeriodicTask(LOG_ROTATION_INTERVAL, automation::rotateLogs);
+        // This thread is never joined, because a disk may hang.
+        Thread.ofPlatform().daemon().name("member-logs").start(logs);
+        metrics.archives(backups::archiver);
     }
 
-    /// Whether this process still has the watch.
-    boolean mayGoOn() {
-        if (!over) {
+    /// Returns whether this process still holds the daemon lock.
+    boolean holdsLock() {
+        if (!closed) {
             try {
-                hold.check();
+                lock.check();
             } catch (OperatorException overtaken) {
-                LOG.atWarn().log("{}; nothing more is done here", overtaken.problem());
-                over = true;
+                LOG.atWarn().log("switching to standby: {}", overtaken.problem());
+                closed = true;
             } catch (IOException unreadable) {
-                if (!unreadableSaid) {
-                    unreadableSaid = true;
-                    LOG.atWarn().log("the watch cannot be read", unreadable);
+                if (!lockErrorLogged) {
+                    lockErrorLogged = true;
+                    LOG.atWarn().log("cannot read the daemon lock", unreadable);
                 }
             }
         }
-        return !over;
+        return !closed;
     }
 
-    /// Begins with new clusters and ends with those that are gone.
+    /// Starts workers for new clusters and stops those of removed clusters.
     void update() throws InterruptedException {
         List<String> names;
         try {
-            names = home.clusters();
+            names = directory.clusters();
         } catch (IOException | UncheckedIOException unreadable) {
-            LOG.atDebug().log("the names of the clusters cannot be read", unreadable);
+            LOG.atDebug().log("cannot list clusters", unreadable);
             return;
         }
         for (var name : names) {
@@ -116,7 +119,7 @@ final class ClusterSupervisor implements AutoCloseable {
                 update(name);
                 problems.remove(name);
             } catch (OperatorException | IOException unreadable) {
-                say(name, unreadable.toString());
+                logUnreadable(name, unreadable.toString());
             }
         }
         for (var name : List.copyOf(running.keySet())) {
@@ -128,24 +131,26 @@ final class ClusterSupervisor implements AutoCloseable {
         backups.update();
     }
 
-    private void say(String name, String problem) {
+    private void logUnreadable(String name, String problem) {
         if (!problem.equals(problems.put(name, problem))) {
             LOG.atWarn()
                     .addKeyValue("cluster", name)
-                    .log("its records cannot be read, so it may not be watched: {}", problem);
+                    .log(
+                            "cannot read the cluster's state, so it may not be monitored: {}",
+                            problem);
         }
     }
 
     private void update(String name) throws IOException, InterruptedException {
-        var known = home.cluster(name);
-        if (known.isEmpty()) {
+        var state = directory.cluster(name);
+        if (state.isEmpty()) {
             return;
         }
-        var stamp = known.get().recordStamp();
+        var stamp = state.get().recordStamp();
         if (stamp.equals(stamps.get(name))) {
             return;
         }
-        var record = known.get().record();
+        var record = state.get().record();
         var before = running.get(name);
         var gone =
                 record.state() == State.DESTROYED
@@ -154,77 +159,55 @@ final class ClusterSupervisor implements AutoCloseable {
             end(name);
         }
         if (!running.containsKey(name)) {
-            // The archive of a destroyed one of its name may still be at work.
+            // The archive loop of a destroyed cluster of this name may still be running.
             backups.end(name);
             if (record.state() == State.DESTROYED) {
-                backups.archive(known.get());
+                backups.archive(state.get());
             } else {
-                begin(known.get(), record.uid());
+                begin(state.get(), record.uid());
             }
             backups.archiveRetired(name);
         }
         stamps.put(name, stamp);
     }
 
-    private void begin(FileClusterState known, String uid) {
-        var name = known.name();
-        var told = numbers.begin(known);
+    private void begin(FileClusterState state, String uid) {
+        var name = state.name();
+        var collector = metrics.begin(state);
         var loop =
                 new ClusterLoop(
                         name,
-                        () -> {
-                            var cluster = Cluster.open(home, known, clock);
-                            return ClusterReconciler.over(
-                                    cluster.context(), watch(told, cluster), binaries);
-                        },
-                        told::failed);
+                        () -> automation.reconcile(state, collector, binaries),
+                        collector::failed);
         running.put(
                 name,
                 new Running(
                         Worker.start("cluster", name, loop, loop::end),
-                        Worker.inRounds(
-                                "certificates-of",
+                        Worker.periodic(
+                                "certificates",
                                 name,
-                                RenewalTask.EVERY,
-                                new RenewalTask(home, known, watch(), duties.renewals(), clock)),
+                                RENEWAL_INTERVAL,
+                                () -> automation.renewCertificates(state)),
                         uid));
-        backups.begin(known, told::asked);
+        backups.begin(state, collector::storeProbed);
     }
 
-    /// The watch that this process has, over whichever cluster.
-    private class OwnWatch implements ClusterReconciler.Watch {
+    /// Exposes this daemon's lock and shutdown state to the application layer.
+    private final class DaemonWatch implements ClusterReconciler.Watch {
         @Override
         public void check() throws IOException {
-            hold.check();
+            lock.check();
         }
 
         @Override
         public boolean stopping() {
-            return over || stopping.getAsBoolean();
+            return closed || stopping.getAsBoolean();
         }
 
         @Override
         public int clusters() {
             return count.get();
         }
-    }
-
-    private ClusterReconciler.Watch watch() {
-        return new OwnWatch();
-    }
-
-    private ClusterReconciler.Watch watch(ReconcileListener listener, Cluster cluster) {
-        return new OwnWatch() {
-            @Override
-            public String kept() throws IOException {
-                return duties.kept().of(cluster);
-            }
-
-            @Override
-            public ReconcileListener listener() {
-                return listener;
-            }
-        };
     }
 
     private void end(String name) throws InterruptedException {
@@ -234,19 +217,19 @@ final class ClusterSupervisor implements AutoCloseable {
             ending.end();
             backups.end(name);
             ending.await();
-            numbers.end(name);
+            metrics.end(name);
         }
     }
 
     @Override
     public void close() throws InterruptedException {
-        over = true;
+        closed = true;
         logs.end();
         running.values().forEach(Running::end);
         backups.close();
         for (var each : running.entrySet()) {
             each.getValue().await();
-            numbers.end(each.getKey());
+            metrics.end(each.getKey());
         }
         running.clear();
     }

@@ -2,11 +2,10 @@ package dev.quorate.daemon;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.app.automation.DaemonLock;
 import dev.quorate.app.jobs.DaemonJobs;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterReconciler;
-import dev.quorate.manager.state.LockManager.HeldLock;
-import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.file.StateDirectory;
 
 import org.slf4j.Logger;
@@ -20,145 +19,145 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/// Watches over all clusters of a home for as long as it runs. One daemon at a time does; another
-/// on the same home stands by and takes over when the first is gone or hangs. One that was
-/// overtaken does nothing more and stands by in its turn.
+/// Monitors all clusters of a state directory. Only one daemon is active at a time. Others stand by
+/// and take over if the active daemon exits or hangs. A daemon that loses the lock returns to
+/// standby.
 public final class Daemon {
     private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
-    private static final Duration STAND_BY = Duration.ofMillis(500);
-    private static final Duration LISTEN_BESIDE_AFTER = Duration.ofSeconds(3);
-    private static final Duration LOOK_FOR_CLUSTERS = Duration.ofMillis(500);
+    private static final Duration STANDBY_POLL_INTERVAL = Duration.ofMillis(500);
+    private static final Duration STANDBY_LISTEN_DELAY = Duration.ofSeconds(3);
+    private static final Duration CLUSTER_POLL_INTERVAL = Duration.ofMillis(500);
 
-    private final StateDirectory home;
+    private final StateDirectory directory;
     private final ClusterReconciler.Binaries binaries;
-    private final DaemonJobs duties;
-    private final Metrics numbers;
-    private final MetricsListener port;
+    private final DaemonJobs jobs;
+    private final Metrics metrics;
+    private final MetricsListener listener;
     private final InstantSource clock;
     private final CountDownLatch stop = new CountDownLatch(1);
     private final CountDownLatch ended = new CountDownLatch(1);
 
-    /// What keeps it from watching, as it was said last.
-    private String trouble = "";
+    /// The last startup error, so that a persistent error is logged only once.
+    private String lastProblem = "";
 
     public Daemon(
-            StateDirectory home,
+            StateDirectory directory,
             ClusterReconciler.Binaries binaries,
-            DaemonJobs duties,
-            Metrics numbers,
+            DaemonJobs jobs,
+            Metrics metrics,
             ListenAddress listen,
             InstantSource clock) {
-        this.home = home;
+        this.directory = directory;
         this.binaries = binaries;
-        this.duties = duties;
-        this.numbers = numbers;
-        this.port = new MetricsListener(listen, numbers);
+        this.jobs = jobs;
+        this.metrics = metrics;
+        this.listener = new MetricsListener(listen, metrics);
         this.clock = clock;
     }
 
-    /// Runs until it is told to stop.
+    /// Runs until [#stop] is called.
     ///
-    /// @throws OperatorException when it is the only daemon of its home and the address at which a
-    ///   person wants its numbers cannot be had
+    /// @throws OperatorException if no other daemon is running and the address given with
+    ///   `--listen` is unavailable
     public void run() throws IOException, InterruptedException {
-        try (port) {
+        try (listener) {
             LOG.atInfo()
-                    .addKeyValue("home", home.root())
+                    .addKeyValue("state", directory.root())
                     .addKeyValue("pid", ProcessHandle.current().pid())
                     .log("daemon started");
             while (!stopping()) {
-                standByAndWatch();
+                runOneTerm();
             }
-            LOG.atInfo().log("daemon stopped; the members go on");
+            LOG.atInfo().log("daemon stopped; clusters keep running");
         } finally {
             ended.countDown();
         }
     }
 
-    /// A full disk or a lack of file handles passes: who ended of it would be gone when it is
-    /// needed.
-    private void standByAndWatch() throws InterruptedException {
+    /// Retries after I/O errors. A full disk or a shortage of file descriptors is temporary, and
+    /// must not end the daemon.
+    private void runOneTerm() throws InterruptedException {
         try {
-            var hold = standBy();
-            if (hold.isPresent()) {
-                trouble = "";
-                watch(hold.get());
+            var lock = awaitLock();
+            if (lock.isPresent()) {
+                lastProblem = "";
+                supervise(lock.get());
             }
         } catch (IOException | UncheckedIOException problem) {
-            if (!trouble.equals(problem.toString())) {
-                trouble = problem.toString();
-                LOG.atError().setCause(problem).log("no watch until this is over: " + trouble);
+            if (!lastProblem.equals(problem.toString())) {
+                lastProblem = problem.toString();
+                LOG.atError()
+                        .setCause(problem)
+                        .log("cannot monitor clusters, retrying: " + lastProblem + lastProblem);
             }
-            pause(STAND_BY);
+            pause(STANDBY_POLL_INTERVAL);
         }
     }
 
-    /// Asks it to end at the next boundary between two steps, and waits until it has.
+    /// Requests a stop after the current step and waits for it.
     ///
-    /// @return whether it has
-    public boolean stop(Duration patience) throws InterruptedException {
+    /// @return whether the daemon stopped in time
+    public boolean stop(Duration timeout) throws InterruptedException {
         stop.countDown();
-        return ended.await(patience.toMillis(), TimeUnit.MILLISECONDS);
+        return ended.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private boolean stopping() {
         return stop.getCount() == 0;
     }
 
-    /// The hold of the watch, once nobody else has it; nothing when told to stop before.
-    private Optional<HeldLock> standBy() throws IOException, InterruptedException {
-        var said = false;
+    /// Waits for the daemon lock. Returns empty if a stop is requested first.
+    private Optional<DaemonLock> awaitLock() throws IOException, InterruptedException {
+        var onStandby = false;
         var begun = System.nanoTime();
         while (!stopping()) {
-            numbers.turned(false);
+            metrics.heartbeat(false);
             try {
-                var hangs = home.watch().predecessor(Role.LEADER).isPresent();
-                var hold =
-                        home.watch()
-                                .takeYielding(Role.LEADER, "daemon run", ClusterReconciler.PERSON);
-                // One that hangs may still have the port.
-                if (!said && !hangs) {
-                    listen(hold);
+                var lock = DaemonLock.acquire(directory);
+                // A hung predecessor may still own the listener.
+                if (!onStandby && !lock.takenOver()) {
+                    listen(lock);
                 }
-                return Optional.of(hold);
+                return Optional.of(lock);
             } catch (OperatorException busy) {
                 if (busy.failure() != Failure.BUSY) {
                     throw busy;
                 }
-                if (!said) {
+                if (!onStandby) {
                     LOG.atInfo().log("standing by: {}", busy.problem());
-                    said = true;
+                    onStandby = true;
                 }
             }
-            // Not at once: the other may be about to take the same port.
-            if (System.nanoTime() - begun > LISTEN_BESIDE_AFTER.toNanos()) {
-                port.tryAgain();
+            // Wait before listening, because the active daemon may be about to open the same
+            // listener.
+            if (System.nanoTime() - begun > STANDBY_LISTEN_DELAY.toNanos()) {
+                listener.tryAgain();
             }
-            pause(STAND_BY);
+            pause(STANDBY_POLL_INTERVAL);
         }
         return Optional.empty();
     }
 
-    private void listen(HeldLock hold) throws IOException {
+    private void listen(DaemonLock lock) throws IOException {
         try {
-            port.begin();
+            listener.begin();
         } catch (OperatorException refused) {
-            hold.close();
+            lock.close();
             throw refused;
         }
     }
 
-    private void watch(HeldLock hold) throws IOException, InterruptedException {
-        LOG.atInfo().addKeyValue("epoch", hold.epoch()).log("watching");
-        try (hold;
+    private void supervise(DaemonLock lock) throws IOException, InterruptedException {
+        LOG.atInfo().addKeyValue("epoch", lock.epoch()).log("daemon is active");
+        try (lock;
                 var clusters =
                         new ClusterSupervisor(
-                                home, hold, binaries, duties, numbers, clock, this::stopping)) {
-            while (!stopping() && clusters.mayGoOn()) {
-                numbers.turned(true);
-                port.tryAgain();
+                                directory, lock, binaries, jobs, metrics, clock, this::stopping)) {
+            while (!stopping() && clusters.holdsLock()) {
+                metrics.heartbeat(true);
+                listener.tryAgain();
                 clusters.update();
-                pause(LOOK_FOR_CLUSTERS);
+                pause(CLUSTER_POLL_INTERVAL);
             }
         }
     }

@@ -8,11 +8,11 @@ import ch.qos.logback.core.ConsoleAppender;
 
 import org.slf4j.LoggerFactory;
 
-/// Where the daemon's log goes: to standard error, without the noise of libraries.
+/// Sends the daemon's log to standard error, and limits libraries to warnings.
 public final class DaemonLog {
     private DaemonLog() {}
 
-    /// To be called before anything has a logger; where another log is in place already, that one
+    /// Configures logging. Call it before any logger is created; a backend that is already active
     /// stays.
     public static void begin(LogFormat format) {
         System.setProperty("slf4j.internal.verbosity", "WARN");
@@ -20,7 +20,7 @@ public final class DaemonLog {
         if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {
             return;
         }
-        // Without a configuration logback logs everything, to standard output.
+        // By default, logback writes everything to standard output.
         context.reset();
         var lines = new LogLayout(format);
         lines.setContext(context);

@@ -1,21 +1,14 @@
 package dev.quorate.daemon;
 
 import dev.quorate.OperatorException;
+import dev.quorate.app.automation.AutomationService;
 import dev.quorate.app.backup.ClusterStore;
-import dev.quorate.app.jobs.DaemonJobs;
-import dev.quorate.backup.schedule.Job;
-import dev.quorate.backup.schedule.JobRun;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.schedule.ScheduleDecision;
 import dev.quorate.backup.schedule.ScheduleRecords;
-import dev.quorate.backup.schedule.ScheduleRunner;
-import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.ClusterReconciler;
-import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.file.FileClusterState;
 import dev.quorate.manager.state.file.FileStamp;
-import dev.quorate.manager.state.file.StateDirectory;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,64 +26,52 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// Has done what the schedules of the watched clusters say, and sets the alarm for what is due
-/// next. What is due is read from the records each time, so a daemon that has just taken over goes
-/// on where the last one ended.
+/// Runs the scheduled jobs of all clusters and sets a timer for each next run. Schedules are always
+/// read from the state directory, so a daemon that takes over continues where the last one stopped.
 final class JobDispatcher implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(JobDispatcher.class);
-    private static final Duration AFTER_TROUBLE = Duration.ofMinutes(1);
+    private static final Duration RETRY_DELAY = Duration.ofMinutes(1);
 
-    /// How often it looks whether a person has changed what is due.
-    private static final Duration LOOK_FOR_CHANGES = Duration.ofSeconds(2);
+    /// How often to check for schedule changes.
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
-    private final StateDirectory home;
-    private final ClusterReconciler.Watch watch;
-    private final DaemonJobs duties;
+    private final AutomationService automation;
     private final InstantSource clock;
     private final AtomicReference<@Nullable JobScheduler> started = new AtomicReference<>();
     private final Map<String, List<FileStamp>> stamps = new ConcurrentHashMap<>();
 
-    /// What keeps schedules from being read, by cluster: it is said once, and tried all the time.
+    /// The last read error of each cluster, so that a persistent error is logged only once.
     private final Map<String, String> problems = new ConcurrentHashMap<>();
 
-    /// Snapshots are to be on time, so what can wait never has all threads.
-    private final Semaphore canWait = new Semaphore(JobScheduler.THREADS / 2);
+    /// Limits the other jobs to half of the threads, so that snapshots start on time.
+    private final Semaphore backgroundJobs = new Semaphore(JobScheduler.THREADS / 2);
 
-    /// One that hangs must not keep clusters with another from their snapshots.
+    /// Limits the threads per backup store, so that a hung store does not block snapshots to other
+    /// stores.
     private final Map<String, Semaphore> stores = new ConcurrentHashMap<>();
 
-    private long lookedAt = System.nanoTime();
+    private long polledNanos = System.nanoTime();
 
-    /// By the clock at the last look.
-    private Instant timeThen;
+    /// The wall-clock time at the last poll.
+    private Instant polledAt;
 
-    private JobDispatcher(
-            StateDirectory home,
-            ClusterReconciler.Watch watch,
-            DaemonJobs duties,
-            InstantSource clock) {
-        this.home = home;
-        this.watch = watch;
-        this.duties = duties;
-        this.clock = clock;
-        this.timeThen = clock.instant();
+    private JobDispatcher(AutomationService automation) {
+        this.automation = automation;
+        this.clock = automation.clock();
+        this.polledAt = clock.instant();
     }
 
-    static JobDispatcher start(
-            StateDirectory home,
-            ClusterReconciler.Watch watch,
-            DaemonJobs duties,
-            InstantSource clock) {
-        var keeper = new JobDispatcher(home, watch, duties, clock);
-        keeper.started.set(JobScheduler.start(keeper::ring));
-        return keeper;
+    static JobDispatcher start(AutomationService automation) {
+        var dispatcher = new JobDispatcher(automation);
+        dispatcher.started.set(JobScheduler.start(dispatcher::fire));
+        return dispatcher;
     }
 
-    private JobScheduler alarms() {
+    private JobScheduler scheduler() {
         return Objects.requireNonNull(started.get(), "not started");
     }
 
-    /// Keeps the schedules of one more cluster.
+    /// Starts scheduling the jobs of a cluster.
     void begin(FileClusterState cluster) {
         stamps.put(cluster.name(), List.of());
         update(cluster.name());
@@ -100,34 +81,34 @@ final class JobDispatcher implements AutoCloseable {
         stamps.remove(cluster);
         problems.remove(cluster);
         for (var kind : JobType.values()) {
-            alarms().forget(cluster, kind.text());
+            scheduler().forget(cluster, kind.text());
         }
     }
 
-    /// Sees to it that what persons change counts, also a clock that is put right.
+    /// Picks up schedule changes and corrections of the system clock.
     void update() {
-        if (System.nanoTime() - lookedAt >= LOOK_FOR_CHANGES.toNanos()) {
-            lookedAt = System.nanoTime();
+        if (System.nanoTime() - polledNanos >= POLL_INTERVAL.toNanos()) {
+            polledNanos = System.nanoTime();
             var now = clock.instant();
-            if (now.isBefore(timeThen)) {
-                // The alarms are set by the time that was wrong.
+            if (now.isBefore(polledAt)) {
+                // The clock moved back, so all timers must be recomputed.
                 stamps.replaceAll((_, _) -> List.of());
             }
-            timeThen = now;
+            polledAt = now;
             stamps.keySet().forEach(this::update);
         }
     }
 
     private void update(String name) {
         try {
-            var known = home.cluster(name);
-            if (known.isEmpty()) {
+            var state = automation.directory().cluster(name);
+            if (state.isEmpty()) {
                 return;
             }
-            var stamp = new ScheduleRecords(known.get()).stamp();
+            var stamp = new ScheduleRecords(state.get()).stamp();
             if (!stamp.equals(stamps.get(name))) {
                 for (var kind : JobType.values()) {
-                    set(known.get(), kind, Duration.ZERO);
+                    set(state.get(), kind, Duration.ZERO);
                 }
                 stamps.replace(name, stamp);
             }
@@ -138,132 +119,91 @@ final class JobDispatcher implements AutoCloseable {
                 LOG.atWarn()
                         .addKeyValue("cluster", name)
                         .setCause(unreadable)
-                        .log("its schedules cannot be read: {}", problem);
+                        .log("cannot read schedules: {}", problem);
             }
         }
     }
 
-    /// @param pause until what is due already is begun
-    private void set(FileClusterState known, JobType kind, Duration pause) throws IOException {
+    /// Sets or cancels the timer of a job.
+    ///
+    /// @param delay the wait before a job that is already due
+    private void set(FileClusterState state, JobType kind, Duration delay) throws IOException {
         var now = clock.instant();
-        var alarm =
-                duties.works().containsKey(kind) && known.record().state() == State.ACTIVE
-                        ? schedule(known, kind).flatMap(schedule -> alarm(schedule, now, pause))
-                        : Optional.<Instant>empty();
-        if (alarm.isPresent()) {
-            alarms().set(known.name(), kind.text(), alarm.get());
+        var nextRun =
+                automation.schedule(state, kind).flatMap(schedule -> nextRun(schedule, now, delay));
+        if (nextRun.isPresent()) {
+            scheduler().set(state.name(), kind.text(), nextRun.get());
         } else {
-            alarms().forget(known.name(), kind.text());
+            scheduler().forget(state.name(), kind.text());
         }
     }
 
-    private Optional<Schedule> schedule(FileClusterState known, JobType kind) throws IOException {
-        try (var cluster = Cluster.open(home, known, clock)) {
-            return new ScheduleRecords(known).schedule(kind, cluster.spec());
-        }
-    }
-
-    private static Optional<Instant> alarm(Schedule schedule, Instant now, Duration pause) {
+    private static Optional<Instant> nextRun(Schedule schedule, Instant now, Duration delay) {
         return switch (schedule.at(now)) {
-            case ScheduleDecision.Now _ -> Optional.of(now.plus(pause));
+            case ScheduleDecision.Now _ -> Optional.of(now.plus(delay));
             case ScheduleDecision.Later(var at) -> Optional.of(at);
             case ScheduleDecision.Paused _, ScheduleDecision.Never _ -> Optional.empty();
         };
     }
 
-    private void ring(String name, String duty) throws InterruptedException {
-        var kind = kind(duty);
-        var known = home.cluster(name);
-        if (known.isEmpty() || !stamps.containsKey(name) || watch.stopping()) {
+    private void fire(String name, String job) throws InterruptedException {
+        var kind = kind(job);
+        var state = automation.directory().cluster(name);
+        if (state.isEmpty() || !stamps.containsKey(name) || automation.watch().stopping()) {
             return;
         }
-        if (kind != JobType.SNAPSHOT && !canWait.tryAcquire()) {
-            alarms().set(name, duty, clock.instant().plus(Schedule.LOOK_AGAIN));
+        if (kind != JobType.SNAPSHOT && !backgroundJobs.tryAcquire()) {
+            scheduler().set(name, job, clock.instant().plus(Schedule.LOOK_AGAIN));
             return;
         }
         try {
-            run(known.get(), kind);
-            set(known.get(), kind, Schedule.LOOK_AGAIN);
+            run(state.get(), kind);
+            set(state.get(), kind, Schedule.LOOK_AGAIN);
         } catch (IOException | RuntimeException | Error problem) {
-            // Without another alarm this would have been the last time, and nobody would notice.
+            // Without a new timer, the job would silently never run again.
             LOG.atError()
                     .addKeyValue("cluster", name)
-                    .addKeyValue("schedule", duty)
+                    .addKeyValue("job", job)
                     .setCause(problem)
-                    .log("not done: {}", problem.getMessage());
-            alarms().set(name, duty, clock.instant().plus(AFTER_TROUBLE));
+                    .log("job failed: {}", problem.getMessage());
+            scheduler().set(name, job, clock.instant().plus(RETRY_DELAY));
         } finally {
             if (kind != JobType.SNAPSHOT) {
-                canWait.release();
+                backgroundJobs.release();
             }
         }
     }
 
-    private static JobType kind(String duty) {
+    private static JobType kind(String job) {
         for (var kind : JobType.values()) {
-            if (kind.text().equals(duty)) {
+            if (kind.text().equals(job)) {
                 return kind;
             }
         }
-        throw new IllegalArgumentException("no such duty: " + duty);
+        throw new IllegalArgumentException("unknown job type: " + job + job);
     }
 
-    private void run(FileClusterState known, JobType kind)
+    private void run(FileClusterState state, JobType kind)
             throws IOException, InterruptedException {
-        watch.check();
-        var work = duties.works().get(kind);
-        if (work == null) {
-            return;
-        }
-        try (var cluster = Cluster.open(home, known, clock)) {
-            var turn =
+        automation.watch().check();
+        try (var cluster = automation.open(state)) {
+            var permits =
                     stores.computeIfAbsent(
-                            ClusterStore.address(home, cluster).identity(),
+                            ClusterStore.address(automation.directory(), cluster).identity(),
                             _ -> new Semaphore(JobScheduler.THREADS - 1));
-            if (!turn.tryAcquire()) {
+            if (!permits.tryAcquire()) {
                 return;
             }
             try {
-                run(cluster, kind, work);
+                automation.runIfDue(cluster, kind);
             } finally {
-                turn.release();
+                permits.release();
             }
         }
-    }
-
-    private void run(Cluster cluster, JobType kind, Job work)
-            throws IOException, InterruptedException {
-        var run =
-                new ScheduleRunner(cluster, kind, work, ClusterReconciler.PERSON, clock).runIfDue();
-        if (run.isPresent()) {
-            log(cluster.name(), run.get());
-            survey(cluster, run.get());
-        }
-    }
-
-    private void survey(Cluster cluster, JobRun run) throws InterruptedException {
-        if (run.result().equals(JobRun.SUCCEEDED) || run.result().equals(JobRun.WARNING)) {
-            try {
-                duties.survey().make(cluster);
-            } catch (OperatorException | IOException unanswered) {
-                LOG.atWarn()
-                        .addKeyValue("cluster", cluster.name())
-                        .log("the store was not surveyed: {}", unanswered.getMessage());
-            }
-        }
-    }
-
-    private static void log(String cluster, JobRun run) {
-        var line = run.result().equals(JobRun.SUCCEEDED) ? LOG.atInfo() : LOG.atWarn();
-        line.addKeyValue("cluster", cluster)
-                .addKeyValue("schedule", run.kind())
-                .addKeyValue("slot", run.slot())
-                .addKeyValue("reason", run.reason())
-                .log("{}: {}", run.result(), run.note());
     }
 
     @Override
     public void close() {
-        alarms().close();
+        scheduler().close();
     }
 }

@@ -19,43 +19,44 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Calls back at given moments, on a few threads: Quartz with one alarm for each duty of a cluster.
+/// Runs callbacks at given times on a small thread pool, with one Quartz trigger per cluster and
+/// job.
 ///
-/// It knows nothing of timetables: its own leave out what is due in an hour that clocks leave out,
-/// and forget what was due while nobody ran. When the next alarm is due is computed by
-/// [dev.quorate.backup.schedule.Schedule], from records that outlive the process.
+/// Quartz's cron triggers are not used: they skip runs in the hour that daylight saving time
+/// removes, and forget runs that were missed while no daemon was running.
+/// [dev.quorate.backup.schedule.Schedule] computes the next run from persistent state.
 final class JobScheduler implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(JobScheduler.class);
 
-    /// So many clusters are served side by side; a snapshot is mostly reading and compressing.
+    /// The number of concurrent jobs. A snapshot mostly reads and compresses.
     static final int THREADS = 4;
 
     private final Scheduler scheduler;
-    private final Set<Thread> awake = ConcurrentHashMap.newKeySet();
+    private final Set<Thread> running = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
     private JobScheduler(Scheduler scheduler) {
         this.scheduler = scheduler;
     }
 
-    /// What is done when an alarm goes off.
+    /// Runs when a timer fires.
     @FunctionalInterface
-    interface Call {
-        void ring(String cluster, String duty) throws InterruptedException;
+    interface Callback {
+        void fire(String cluster, String job) throws InterruptedException;
     }
 
-    static JobScheduler start(Call call) {
+    static JobScheduler start(Callback callback) {
         try {
             var scheduler = new StdSchedulerFactory(settings()).getScheduler();
-            var clock = new JobScheduler(scheduler);
+            var jobs = new JobScheduler(scheduler);
             scheduler.setJobFactory((fired, _) -> {
                 var key = fired.getJobDetail().getKey();
-                return context -> clock.ring(call, key);
+                return context -> jobs.fire(callback, key);
             });
             scheduler.start();
-            return clock;
-        } catch (SchedulerException impossible) {
-            throw new IllegalStateException("the alarm clock does not start", impossible);
+            return jobs;
+        } catch (SchedulerException e) {
+            throw new IllegalStateException("cannot start the job scheduler", e);
         }
     }
 
@@ -71,69 +72,70 @@ final class JobScheduler implements AutoCloseable {
         return settings;
     }
 
-    /// Quartz looks at its annotation; what is done comes from the factory.
+    /// Carries the annotation that Quartz inspects. The job factory supplies the actual work.
     @DisallowConcurrentExecution
-    static final class Alarm implements Job {
+    static final class SerialJob implements Job {
         @Override
         public void execute(JobExecutionContext context) {
-            throw new IllegalStateException("made by the factory instead");
+            throw new IllegalStateException("the job factory replaces this class");
         }
     }
 
-    private void ring(Call call, JobKey key) {
+    private void fire(Callback callback, JobKey key) {
         var self = Thread.currentThread();
-        awake.add(self);
+        running.add(self);
         try {
             if (!closed) {
-                call.ring(key.getGroup(), key.getName());
+                callback.fire(key.getGroup(), key.getName());
             }
-        } catch (InterruptedException told) {
-            // The thread is Quartz's, which has no use for the flag.
-            LOG.debug("{} was told to end", key);
+        } catch (InterruptedException _) {
+            // The thread belongs to Quartz, which ignores the interrupt flag.
+            LOG.debug("{} was interrupted", key);
         } finally {
-            awake.remove(self);
+            running.remove(self);
             var _ = Thread.interrupted();
         }
     }
 
-    /// Sets the alarm of a duty, instead of the one that it had.
-    void set(String cluster, String duty, Instant at) {
-        var key = JobKey.jobKey(duty, cluster);
-        var job = JobBuilder.newJob(Alarm.class).withIdentity(key).build();
+    /// Sets the timer of a job, replacing any earlier timer.
+    void set(String cluster, String job, Instant at) {
+        var key = JobKey.jobKey(job, cluster);
+        var detail = JobBuilder.newJob(SerialJob.class).withIdentity(key).build();
         var trigger =
                 TriggerBuilder.newTrigger()
-                        .withIdentity(duty, cluster)
+                        .withIdentity(job, cluster)
                         .forJob(key)
                         .startAt(Date.from(at))
                         .build();
         try {
-            scheduler.scheduleJob(job, Set.of(trigger), true);
-        } catch (SchedulerException late) {
+            scheduler.scheduleJob(detail, Set.of(trigger), true);
+        } catch (SchedulerException e) {
             if (!closed) {
-                throw new IllegalStateException("the alarm of %s is not set".formatted(key), late);
+                throw new IllegalStateException(
+                        "cannot schedule %s".formatted(key).formatted(key), e);
             }
         }
     }
 
-    void forget(String cluster, String duty) {
+    void forget(String cluster, String job) {
         try {
-            scheduler.deleteJob(JobKey.jobKey(duty, cluster));
-        } catch (SchedulerException late) {
+            scheduler.deleteJob(JobKey.jobKey(job, cluster));
+        } catch (SchedulerException e) {
             if (!closed) {
-                throw new IllegalStateException("an alarm is not forgotten", late);
+                throw new IllegalStateException("cannot cancel a scheduled job", e);
             }
         }
     }
 
-    /// Ends what is being done, too.
+    /// Interrupts running jobs and waits for them.
     @Override
     public void close() {
         closed = true;
-        awake.forEach(Thread::interrupt);
+        running.forEach(Thread::interrupt);
         try {
             scheduler.shutdown(true);
-        } catch (SchedulerException impossible) {
-            throw new IllegalStateException("the alarm clock does not stop", impossible);
+        } catch (SchedulerException e) {
+            throw new IllegalStateException("cannot stop the job scheduler", e);
         }
     }
 }

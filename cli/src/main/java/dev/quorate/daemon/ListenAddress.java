@@ -6,22 +6,24 @@ import java.net.URI;
 import java.net.UnknownHostException;
 import java.util.regex.Pattern;
 
-/// Where a daemon is asked for its numbers.
+/// The address at which the daemon serves metrics.
 public sealed interface ListenAddress {
-    /// Nowhere.
+    /// Serves no metrics.
     record Off() implements ListenAddress {}
 
-    /// @param wanted whether a person asked for this very address: then a daemon does not start
-    ///   without it
-    record At(InetSocketAddress address, boolean wanted) implements ListenAddress {}
+    /// Serves metrics at an address.
+    ///
+    /// @param required whether the operator gave this address, in which case the daemon does not
+    ///   start without it
+    record At(InetSocketAddress address, boolean required) implements ListenAddress {}
 
-    /// Where Prometheus finds it when nobody said anything else.
+    /// The address used without `--listen`.
     ListenAddress DEFAULT =
             new At(new InetSocketAddress(InetAddress.getLoopbackAddress(), 7380), false);
 
-    /// `ADDRESS:PORT`, an IPv6 address in brackets, or `off`.
+    /// Parses `ADDRESS:PORT` or `off`. An IPv6 address must be in brackets.
     ///
-    /// @throws IllegalArgumentException with a message for the person who typed it
+    /// @throws IllegalArgumentException with a message for the operator
     static ListenAddress parse(String text) {
         if (text.equals("off")) {
             return new Off();
@@ -30,7 +32,7 @@ public sealed interface ListenAddress {
             throw malformed(text);
         }
         var uri = URI.create("http://" + text);
-        if (uri.getHost() == null || uri.getPort() > Form.PORT_LAST) {
+        if (uri.getHost() == null || uri.getPort() > Form.MAX_PORT) {
             throw malformed(text);
         }
         try {
@@ -39,20 +41,22 @@ public sealed interface ListenAddress {
                     true);
         } catch (UnknownHostException unknown) {
             throw new IllegalArgumentException(
-                    "'%s' names no address of this machine".formatted(text), unknown);
+                    "cannot resolve the address '%s'".formatted(text).formatted(text), unknown);
         }
     }
 
     private static IllegalArgumentException malformed(String text) {
         return new IllegalArgumentException(
-                "'%s' is not ADDRESS:PORT, such as 127.0.0.1:7380, nor off".formatted(text));
+                "'%s' is not a valid address: expected ADDRESS:PORT, such as 127.0.0.1:7380, or off"
+                        .formatted(text)
+                        .formatted(text));
     }
 
-    /// How an address is written.
+    /// The syntax of an address.
     final class Form {
         private static final Pattern ADDRESS =
                 Pattern.compile("([\\w.-]+|\\[[0-9A-Fa-f:.]+]):[0-9]{1,5}");
-        private static final int PORT_LAST = 65_535;
+        private static final int MAX_PORT = 65_535;
 
         private Form() {}
     }

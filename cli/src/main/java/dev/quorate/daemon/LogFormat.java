@@ -1,9 +1,9 @@
 package dev.quorate.daemon;
 
-/// How the daemon writes its log.
+/// The format of the daemon's log.
 public enum LogFormat {
-    /// For persons: time, level, message, then the facts as `name=value`.
+    /// Time, level and message, followed by `name=value` fields.
     TEXT,
-    /// For machines: one JSON object a line.
+    /// One JSON object per line.
     JSON
 }

@@ -15,7 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/// One line for each event, with the facts that came with it by name.
+/// Formats each log event as one line with named fields.
 final class LogLayout extends EncoderBase<ILoggingEvent> {
     private static final JsonMapper JSON = new JsonMapper();
 
@@ -23,7 +23,7 @@ final class LogLayout extends EncoderBase<ILoggingEvent> {
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSS'Z'", Locale.ROOT)
                     .withZone(ZoneOffset.UTC);
 
-    /// What can stand after `name=` as it is.
+    /// Matches values that need no quotes.
     private static final Pattern PLAIN = Pattern.compile("[^\\s\"=\\p{Cntrl}]+");
 
     private final LogFormat format;
@@ -58,7 +58,7 @@ final class LogLayout extends EncoderBase<ILoggingEvent> {
         var line =
                 new StringBuilder(
                         "%s %-5s %s".formatted(time(event), event.getLevel(), message(event)));
-        facts(event)
+        fields(event)
                 .forEach((name, value) ->
                         line.append(' ').append(name).append('=').append(quoted(value)));
         if (event.getThrowableProxy() != null) {
@@ -67,7 +67,7 @@ final class LogLayout extends EncoderBase<ILoggingEvent> {
         return line.toString();
     }
 
-    /// A message is one line, whatever others put into it.
+    /// Replaces control characters, so that a message stays on one line.
     private static String message(ILoggingEvent event) {
         return event.getFormattedMessage().replaceAll("\\p{Cntrl}+", " ");
     }
@@ -81,7 +81,7 @@ final class LogLayout extends EncoderBase<ILoggingEvent> {
         document.put("time", time(event));
         document.put("level", event.getLevel().toString().toLowerCase(Locale.ROOT));
         document.put("message", event.getFormattedMessage());
-        facts(event).forEach(document::putIfAbsent);
+        fields(event).forEach(document::putIfAbsent);
         document.put("logger", event.getLoggerName());
         if (event.getThrowableProxy() != null) {
             document.put("error", stack(event));
@@ -93,12 +93,12 @@ final class LogLayout extends EncoderBase<ILoggingEvent> {
         return TIME.format(event.getInstant());
     }
 
-    private static Map<String, String> facts(ILoggingEvent event) {
-        var facts = new LinkedHashMap<String, String>();
+    private static Map<String, String> fields(ILoggingEvent event) {
+        var fields = new LinkedHashMap<String, String>();
         var pairs = event.getKeyValuePairs();
         (pairs == null ? List.<org.slf4j.event.KeyValuePair>of() : pairs)
-                .forEach(pair -> facts.put(pair.key, String.valueOf(pair.value)));
-        return facts;
+                .forEach(pair -> fields.put(pair.key, String.valueOf(pair.value)));
+        return fields;
     }
 
     private static String stack(ILoggingEvent event) {

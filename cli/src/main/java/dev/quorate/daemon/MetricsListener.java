@@ -16,44 +16,52 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 
-/// The address at which a daemon answers with its numbers, as soon as it can be had. To watch is
-/// more than to be scraped: a daemon that takes over from one that hangs, which still has the port,
-/// watches without it and tries again until it is free.
+/// Opens the metrics port as soon as it is free. Monitoring matters more than metrics: a daemon
+/// that takes over from a hung one, which still owns the port, runs without it and retries.
 final class MetricsListener implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MetricsListener.class);
-    private static final Duration TRY_EVERY = Duration.ofSeconds(5);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(5);
 
     private final ListenAddress listen;
-    private final Metrics numbers;
+    private final Opener opener;
     private @Nullable MetricsServer server;
-    private boolean said;
-    private long triedAt = System.nanoTime() - TRY_EVERY.toNanos();
+    private boolean failureLogged;
+    private long triedAt = System.nanoTime() - RETRY_INTERVAL.toNanos();
 
-    MetricsListener(ListenAddress listen, Metrics numbers) {
-        this.listen = listen;
-        this.numbers = numbers;
+    /// Starts a server at an address.
+    interface Opener {
+        MetricsServer open(InetSocketAddress address) throws IOException;
     }
 
-    /// Begins to answer at the start of a daemon.
+    MetricsListener(ListenAddress listen, Metrics metrics) {
+        this(listen, address -> MetricsServer.open(address, metrics));
+    }
+
+    MetricsListener(ListenAddress listen, Opener opener) {
+        this.listen = listen;
+        this.opener = opener;
+    }
+
+    /// Opens the port when the daemon starts.
     ///
-    /// @throws OperatorException when a person asked for an address that cannot be had
+    /// @throws OperatorException if the address given with `--listen` is unavailable
     void begin() {
         switch (listen) {
             case Off _ -> {}
-            case At(var address, var wanted) -> {
+            case At(var address, var required) -> {
                 try {
                     open(address);
                 } catch (IOException problem) {
-                    if (wanted) {
+                    if (required) {
                         throw refused(address, problem);
                     }
-                    without(address, problem);
+                    logFailure(address, problem);
                 }
             }
         }
     }
 
-    /// Begins to answer if it does not yet, and if the last try was a while ago.
+    /// Opens the port unless it is open or the last attempt was recent.
     void tryAgain() {
         tryAgain(System.nanoTime());
     }
@@ -62,11 +70,11 @@ final class MetricsListener implements AutoCloseable {
         switch (listen) {
             case Off _ -> {}
             case At(var address, var _) -> {
-                if (nanos - triedAt >= TRY_EVERY.toNanos()) {
+                if (nanos - triedAt >= RETRY_INTERVAL.toNanos()) {
                     try {
                         open(address);
                     } catch (IOException problem) {
-                        without(address, problem);
+                        logFailure(address, problem);
                     }
                 }
             }
@@ -78,24 +86,24 @@ final class MetricsListener implements AutoCloseable {
             return;
         }
         triedAt = System.nanoTime();
-        var opened = MetricsServer.open(address, numbers);
+        var opened = opener.open(address);
         server = opened;
-        LOG.atInfo().addKeyValue("address", text(opened.address())).log("metrics are served");
+        LOG.atInfo().addKeyValue("address", text(opened.address())).log("serving metrics");
         if (!address.getAddress().isLoopbackAddress()) {
             LOG.atWarn()
                     .addKeyValue("address", text(opened.address()))
-                    .log("whoever reaches this address can read them: without TLS or a password");
+                    .log("metrics are reachable from the network without TLS or authentication");
         }
     }
 
-    private void without(InetSocketAddress address, IOException problem) {
-        if (!said) {
-            said = true;
+    private void logFailure(InetSocketAddress address, IOException problem) {
+        if (!failureLogged) {
+            failureLogged = true;
             LOG.atWarn()
                     .addKeyValue("address", text(address))
                     .addKeyValue(
-                            "next", "quorate daemon run --listen ADDRESS:PORT, or --listen off")
-                    .log("no metrics, tried again until it works: {}", problem.getMessage());
+                            "next", "restart the daemon with --listen ADDRESS:PORT or --listen off")
+                    .log("cannot serve metrics, retrying: {}", problem.getMessage());
         }
     }
 
@@ -104,8 +112,9 @@ final class MetricsListener implements AutoCloseable {
                 Failure.BAD_INPUT,
                 ErrorCode.LISTEN_FAILED,
                 "cannot listen on %s: %s".formatted(text(address), problem.getMessage()),
-                "No cluster was watched.",
-                "another address: quorate daemon run --listen 127.0.0.1:0; or none: --listen off",
+                "The daemon did not start.",
+                "quorate daemon run --listen 127.0.0.1:0  # use any free port\n"
+                        + "quorate daemon run --listen off  # or serve no metrics",
                 problem);
     }
 

@@ -7,43 +7,43 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/// Does the same again and again, at once for the first time, until it is told to end.
+/// Runs a task immediately and then at a fixed interval, until it is asked to stop.
 final class PeriodicTask implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(PeriodicTask.class);
 
-    private final Duration every;
-    private final Round round;
+    private final Duration interval;
+    private final Task task;
     private final CountDownLatch ended = new CountDownLatch(1);
 
-    /// One time. It says itself what goes wrong.
-    interface Round {
-        void make() throws InterruptedException;
+    /// One run of the task. It reports its own expected failures.
+    interface Task {
+        void run() throws InterruptedException;
     }
 
-    PeriodicTask(Duration every, Round round) {
-        this.every = every;
-        this.round = round;
+    PeriodicTask(Duration interval, Task task) {
+        this.interval = interval;
+        this.task = task;
     }
 
     @Override
     public void run() {
         try {
             do {
-                make();
-            } while (!ended.await(every.toMillis(), TimeUnit.MILLISECONDS));
-        } catch (InterruptedException told) {
+                runOnce();
+            } while (!ended.await(interval.toMillis(), TimeUnit.MILLISECONDS));
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }
 
-    /// What nobody has foreseen ends this round alone: a thread that is gone would not be missed.
-    private void make() throws InterruptedException {
+    /// Logs unexpected errors and continues, because a dead thread would go unnoticed.
+    private void runOnce() throws InterruptedException {
         try {
-            round.make();
-        } catch (RuntimeException | Error unforeseen) {
+            task.run();
+        } catch (RuntimeException | Error e) {
             LOG.atError()
-                    .setCause(unforeseen)
-                    .log("a round of {} failed", Thread.currentThread().getName());
+                    .setCause(e)
+                    .log("periodic task {} failed", Thread.currentThread().getName());
         }
     }
 

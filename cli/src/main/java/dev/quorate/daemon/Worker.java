@@ -5,35 +5,36 @@ import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
 
-/// A thread of the daemon that works for one cluster until it is told to end.
-record Worker(String cluster, Thread thread, Runnable ending) {
+/// A daemon thread that works for one cluster until it is asked to stop.
+record Worker(String cluster, Thread thread, Runnable stopper) {
     private static final Logger LOG = LoggerFactory.getLogger(Worker.class);
 
-    /// @param work names the thread, with the cluster
-    /// @param ending asks `loop` to end
-    static Worker start(String work, String cluster, Runnable loop, Runnable ending) {
-        var thread = Thread.ofVirtual().name(work + "-" + cluster).start(loop);
-        return new Worker(cluster, thread, ending);
+    /// Starts a thread named after its role and cluster.
+    ///
+    /// @param stopper asks `loop` to stop
+    static Worker start(String role, String cluster, Runnable loop, Runnable stopper) {
+        var thread = Thread.ofVirtual().name(role + "-" + cluster).start(loop);
+        return new Worker(cluster, thread, stopper);
     }
 
-    static Worker inRounds(String work, String cluster, Duration every, PeriodicTask.Round round) {
-        var rounds = new PeriodicTask(every, round);
-        return start(work, cluster, rounds, rounds::end);
+    static Worker periodic(String role, String cluster, Duration interval, PeriodicTask.Task task) {
+        var periodic = new PeriodicTask(interval, task);
+        return start(role, cluster, periodic, periodic::end);
     }
 
-    /// Asks it to end, and does not wait.
+    /// Requests a stop without waiting.
     void end() {
-        ending.run();
+        stopper.run();
     }
 
-    /// @param patience after which it is interrupted, and waited for as long again
-    void await(Duration patience) throws InterruptedException {
-        if (!thread.join(patience)) {
+    /// Waits for the thread. After the timeout, interrupts it and waits once more.
+    void await(Duration timeout) throws InterruptedException {
+        if (!thread.join(timeout)) {
             LOG.atWarn()
                     .addKeyValue("cluster", cluster)
-                    .log("{} does not end; interrupted", thread.getName());
+                    .log("{} did not stop in time; interrupting it", thread.getName());
             thread.interrupt();
-            thread.join(patience);
+            thread.join(timeout);
         }
     }
 }

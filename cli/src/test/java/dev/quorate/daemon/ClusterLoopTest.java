@@ -10,26 +10,26 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/// Nobody would notice that a cluster is watched no more.
+/// Tests that the daemon's loops survive failures, since a dead loop would go unnoticed.
 class ClusterLoopTest {
-    private static final int PATIENCE_SECONDS = 30;
+    private static final int TIMEOUT_SECONDS = 30;
 
-    /// The daemon was frozen in the middle of a healing.
+    /// This happens when the daemon was frozen during a repair.
     @Test
-    void watchesAgainAfterACommandHasTakenTheCluster() throws Exception {
+    void resumesAfterACommandTookTheClusterLock() throws Exception {
         expectOpenedAgain(() -> {
             throw LockManager.overtaken();
         });
     }
 
     @Test
-    void watchesAgainAfterAnError() throws Exception {
+    void resumesAfterAnError() throws Exception {
         expectOpenedAgain(() -> {
             throw new StackOverflowError();
         });
     }
 
-    private static void expectOpenedAgain(ClusterLoop.Opening failing) throws Exception {
+    private static void expectOpenedAgain(ClusterLoop.SessionFactory failing) throws Exception {
         var openings = new CountDownLatch(2);
         var loop =
                 new ClusterLoop(
@@ -41,28 +41,28 @@ class ClusterLoopTest {
                         () -> {});
         var thread = Thread.ofVirtual().start(loop);
 
-        assertThat(openings.await(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
+        assertThat(openings.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
 
         loop.end();
         thread.join();
     }
 
-    /// Certificates are renewed in rounds.
+    /// Certificate renewal depends on this.
     @Test
-    void aRoundThatEndsInAnErrorIsNotTheLast() throws Exception {
-        var made = new CountDownLatch(2);
-        var rounds =
+    void periodicTaskRunsAgainAfterAnError() throws Exception {
+        var runs = new CountDownLatch(2);
+        var task =
                 new PeriodicTask(
                         Duration.ofMillis(100),
                         () -> {
-                            made.countDown();
+                            runs.countDown();
                             throw new StackOverflowError();
                         });
-        var thread = Thread.ofVirtual().start(rounds);
+        var thread = Thread.ofVirtual().start(task);
 
-        assertThat(made.await(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
+        assertThat(runs.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
 
-        rounds.end();
+        task.end();
         thread.join();
     }
 }

@@ -30,38 +30,38 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 
-/// A daemon on a home that gives trouble.
+/// Tests a daemon whose state directory has problems.
 @Timeout(60)
 class DaemonTest {
     @Test
-    void watchesOnceItsHomeCanBeWritten(@TempDir Path directory) throws Exception {
-        var home = StateDirectory.open(directory);
+    void becomesActiveOnceTheStateDirectoryIsWritable(@TempDir Path directory) throws Exception {
+        var state = StateDirectory.open(directory);
         var inTheWay = Files.createFile(directory.resolve("daemon"));
-        var daemon = daemon(home);
+        var daemon = daemon(state);
         var running = Thread.ofPlatform().name("daemon").start(() -> run(daemon));
         await(() -> EnumSet.of(State.TIMED_WAITING, State.TERMINATED).contains(running.getState()));
 
         Files.delete(inTheWay);
 
-        await(() -> home.watch().holder(Role.LEADER).isPresent());
+        await(() -> state.watch().holder(Role.LEADER).isPresent());
         assertThat(daemon.stop(Duration.ofSeconds(30))).isTrue();
         running.join();
     }
 
     @Test
-    void keepsLogsOfMembersWithinBounds(@TempDir Path directory) throws Exception {
-        var home = StateDirectory.open(directory.resolve("home"));
+    void rotatesMemberLogs(@TempDir Path directory) throws Exception {
+        var state = StateDirectory.open(directory.resolve("state"));
         var spec =
                 new LocalClusterSpec((_, _) -> List.of(new PortPair(20_000, 21_000)), Set.of())
                         .create("dev", 1, EtcdVersion.DEFAULT, directory.resolve("data"));
-        new ClusterRegistry(home, InstantSource.system(), new SecureRandom())
+        new ClusterRegistry(state, InstantSource.system(), new SecureRandom())
                 .prepare(spec, "", Optional.empty())
                 .close();
         var log = Files.createDirectory(directory.resolve("data")).resolve("local-1.log");
         try (var file = new RandomAccessFile(log.toFile(), "rw")) {
             file.setLength(65L << 20);
         }
-        var daemon = daemon(home);
+        var daemon = daemon(state);
         var running = Thread.ofPlatform().name("daemon").start(() -> run(daemon));
 
         await(() -> Files.size(log) == 0);
@@ -80,13 +80,13 @@ class DaemonTest {
         }
     }
 
-    static Daemon daemon(StateDirectory home) {
+    static Daemon daemon(StateDirectory state) {
         return new Daemon(
-                home,
+                state,
                 version -> {
-                    throw new IOException("no cluster here needs etcd " + version);
+                    throw new IOException("this test does not need etcd " + version + version);
                 },
-                new DaemonJobs(Map.of(), _ -> {}, _ -> {}, _ -> "revision 4 is kept", "1"),
+                new DaemonJobs(Map.of(), _ -> {}, _ -> {}, _ -> "revision 4 is restorable", "1"),
                 new Metrics("1", InstantSource.system()),
                 new ListenAddress.Off(),
                 InstantSource.system());

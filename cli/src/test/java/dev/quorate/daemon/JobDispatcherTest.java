@@ -1,5 +1,6 @@
 package dev.quorate.daemon;
 
+import dev.quorate.app.automation.AutomationService;
 import dev.quorate.app.jobs.DaemonJobs;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.schedule.Job.Outcome;
@@ -31,6 +32,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 
+/// Tests that scheduled jobs keep running after errors and clock changes.
 @Timeout(60)
 class JobDispatcherTest {
     @TempDir Path directory;
@@ -38,7 +40,7 @@ class JobDispatcherTest {
     private StateDirectory home;
     private FileClusterState cluster;
 
-    /// Snapshots of it are due each hour, and none was taken yet.
+    /// Creates a cluster with hourly snapshots, none of which has been taken yet.
     @BeforeEach
     void oneClusterSinceYesterday() throws IOException {
         home = StateDirectory.open(directory.resolve("home"));
@@ -53,15 +55,16 @@ class JobDispatcherTest {
         cluster.write(cluster.record().in(State.ACTIVE));
     }
 
-    private JobDispatcher keeper(Job snapshot, InstantSource clock) {
-        var duties =
+    private JobDispatcher dispatcher(Job snapshot, InstantSource clock) {
+        var jobs =
                 new DaemonJobs(Map.of(JobType.SNAPSHOT, snapshot), _ -> {}, _ -> {}, _ -> "", "1");
-        return JobDispatcher.start(home, new LostClusterTest.Alone(), duties, clock);
+        return JobDispatcher.start(
+                new AutomationService(home, new LostClusterTest.ActiveDaemon(), jobs, clock));
     }
 
-    /// None of the files changes that say what is due.
+    /// No schedule file changes, so only a retry can pick up the schedule.
     @Test
-    void schedulesThatCouldNotBeReadForAMomentAreKept() throws Exception {
+    void retriesSchedulesThatWereTemporarilyUnreadable() throws Exception {
         var taken = new CountDownLatch(1);
         Job snapshot =
                 _ -> {
@@ -70,21 +73,21 @@ class JobDispatcherTest {
                 };
         var away = directory.resolve("away");
 
-        try (var keeper = keeper(snapshot, InstantSource.system())) {
+        try (var dispatcher = dispatcher(snapshot, InstantSource.system())) {
             Files.move(cluster.pki(), away);
-            keeper.begin(cluster);
+            dispatcher.begin(cluster);
             Files.move(away, cluster.pki());
 
             DaemonTest.await(() -> {
-                keeper.update();
+                dispatcher.update();
                 return taken.getCount() == 0;
             });
         }
     }
 
-    /// None of the files changes that say what is due.
+    /// No schedule file changes, so only the clock change can reset the timer.
     @Test
-    void aClockThatIsPutBackTakesTheAlarmsWithIt() throws Exception {
+    void resetsTimersWhenTheClockMovesBack() throws Exception {
         var taken = new CountDownLatch(1);
         Job snapshot =
                 _ -> {
@@ -93,21 +96,21 @@ class JobDispatcherTest {
                 };
         var daysAhead = new AtomicLong(35);
 
-        try (var keeper =
-                keeper(snapshot, () -> Instant.now().plus(Duration.ofDays(daysAhead.get())))) {
-            keeper.begin(cluster);
+        try (var dispatcher =
+                dispatcher(snapshot, () -> Instant.now().plus(Duration.ofDays(daysAhead.get())))) {
+            dispatcher.begin(cluster);
             daysAhead.set(0);
 
             DaemonTest.await(() -> {
-                keeper.update();
+                dispatcher.update();
                 return taken.getCount() == 0;
             });
         }
     }
 
-    /// By a clock that is late, the pause before the next attempt is over at once.
+    /// The clock is an hour behind, so the retry is due immediately.
     @Test
-    void anErrorIsNotTheLastOfASchedule() throws Exception {
+    void runsAJobAgainAfterAnError() throws Exception {
         var attempts = new CountDownLatch(2);
         Job snapshot =
                 _ -> {
@@ -115,8 +118,9 @@ class JobDispatcherTest {
                     throw new StackOverflowError();
                 };
 
-        try (var keeper = keeper(snapshot, () -> Instant.now().minus(Duration.ofHours(1)))) {
-            keeper.begin(cluster);
+        try (var dispatcher =
+                dispatcher(snapshot, () -> Instant.now().minus(Duration.ofHours(1)))) {
+            dispatcher.begin(cluster);
 
             attempts.await();
         }

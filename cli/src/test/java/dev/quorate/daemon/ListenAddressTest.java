@@ -12,10 +12,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.net.InetSocketAddress;
 
-/// Where a person can ask a daemon to listen.
+/// Tests the parsing of `--listen`.
 class ListenAddressTest {
     @Test
-    void takesAnAddressWithItsPort() {
+    void parsesAddressAndPort() {
         assertThat(ListenAddress.parse("127.0.0.1:9999"))
                 .isEqualTo(new At(at("127.0.0.1", 9999), true));
         assertThat(ListenAddress.parse("[::1]:0")).isEqualTo(new At(at("::1", 0), true));
@@ -38,20 +38,20 @@ class ListenAddressTest {
                 "127.0.0.1:80/metrics",
                 "on"
             })
-    void refusesWhatIsNone(String text) {
+    void rejectsMalformedAddresses(String text) {
         assertThatThrownBy(() -> ListenAddress.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("'" + text + "'");
     }
 
     @Test
-    void listensOnLoopbackWhenNobodySaysAnything() {
+    void defaultsToLoopback() {
         assertThat(ListenAddress.DEFAULT)
                 .isInstanceOfSatisfying(
                         At.class,
                         at -> {
                             assertThat(at.address().getAddress().isLoopbackAddress()).isTrue();
-                            assertThat(at.wanted()).isFalse();
+                            assertThat(at.required()).isFalse();
                         });
     }
 

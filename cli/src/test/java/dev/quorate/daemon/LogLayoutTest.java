@@ -15,23 +15,23 @@ import tools.jackson.databind.json.JsonMapper;
 import java.time.Instant;
 import java.util.List;
 
-/// How one event becomes one line.
+/// Tests the text and JSON formats of the daemon's log.
 class LogLayoutTest {
     private final LoggerContext context = new LoggerContext();
 
-    private LoggingEvent event(String message, KeyValuePair... facts) {
+    private LoggingEvent event(String message, KeyValuePair... fields) {
         var event = new LoggingEvent();
         event.setLoggerContext(context);
         event.setLoggerName("dev.quorate.x.Y");
         event.setLevel(Level.WARN);
         event.setInstant(Instant.parse("2026-03-01T12:00:00Z"));
         event.setMessage(message);
-        event.setKeyValuePairs(List.of(facts));
+        event.setKeyValuePairs(List.of(fields));
         return event;
     }
 
     @Test
-    void aPersonReadsTimeLevelMessageAndFacts() {
+    void textFormatHasTimeLevelMessageAndFields() {
         var line =
                 new LogLayout(LogFormat.TEXT)
                         .line(
@@ -49,7 +49,7 @@ class LogLayoutTest {
     }
 
     @Test
-    void aMachineReadsOneObject() {
+    void jsonFormatIsOneObjectPerLine() {
         var event = event("it\nwaits", new KeyValuePair("cluster", "dev"));
         event.setThrowableProxy(new ThrowableProxy(new IllegalStateException("why")));
 
@@ -65,7 +65,7 @@ class LogLayoutTest {
     }
 
     @Test
-    void aFactCannotReplaceWhatEveryLineHas() {
+    void fieldsCannotOverrideStandardKeys() {
         var line =
                 new LogLayout(LogFormat.JSON).line(event("real", new KeyValuePair("message", "x")));
 

@@ -2,6 +2,7 @@ package dev.quorate.daemon;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.app.automation.AutomationService;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.jobs.DaemonJobs;
 import dev.quorate.backup.catalog.ClusterManifest;
@@ -42,13 +43,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// A cluster that is gone, of which changes wait on this machine for the store.
+/// Tests the upload of spooled changes of a cluster that is down or destroyed.
 @Timeout(60)
 class LostClusterTest {
     private static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
     private static final InstantSource CLOCK = InstantSource.system();
-    private static final DaemonJobs DUTIES =
-            new DaemonJobs(Map.of(), _ -> {}, _ -> {}, _ -> "", "1");
+    private static final DaemonJobs JOBS = new DaemonJobs(Map.of(), _ -> {}, _ -> {}, _ -> "", "1");
 
     @TempDir private Path root;
     private StateDirectory home;
@@ -76,6 +76,10 @@ class LostClusterTest {
                     new ActiveSegment.Surroundings(AuthState.UNKNOWN, List.of()),
                     cluster.pki().signer());
         }
+    }
+
+    private ArchiveLoop archiveLoop(ClusterReconciler.Watch watch) {
+        return new ArchiveLoop(new AutomationService(home, watch, JOBS, CLOCK), cluster.state());
     }
 
     private Path spool() {
@@ -109,9 +113,9 @@ class LostClusterTest {
     }
 
     @Test
-    void itsLastChangesAreStoredThoughNoMemberAnswers() throws Exception {
+    void uploadsSpooledChangesWhenNoMemberResponds() throws Exception {
         is(State.ACTIVE);
-        var loop = new ArchiveLoop(home, cluster.state(), new Alone(), DUTIES, CLOCK);
+        var loop = archiveLoop(new ActiveDaemon());
         var thread = Thread.ofVirtual().start(loop);
 
         expectStored();
@@ -121,19 +125,19 @@ class LostClusterTest {
     }
 
     @Test
-    void itsArchiverOutlivesAnError() throws Exception {
+    void archiveLoopSurvivesAnError() throws Exception {
         is(State.ACTIVE);
-        var struck = new AtomicBoolean();
+        var thrown = new AtomicBoolean();
         var watch =
-                new Alone() {
+                new ActiveDaemon() {
                     @Override
                     public void check() {
-                        if (!struck.getAndSet(true)) {
+                        if (!thrown.getAndSet(true)) {
                             throw new StackOverflowError();
                         }
                     }
                 };
-        var loop = new ArchiveLoop(home, cluster.state(), watch, DUTIES, CLOCK);
+        var loop = archiveLoop(watch);
         var thread = Thread.ofVirtual().start(loop);
 
         expectStored();
@@ -143,14 +147,14 @@ class LostClusterTest {
     }
 
     @Test
-    void itsLastChangesAreStoredAfterItWasDestroyed() throws Exception {
+    void uploadsSpooledChangesOfADestroyedCluster() throws Exception {
         is(State.DESTROYED);
 
         whileADaemonRuns(this::expectStored);
     }
 
     @Test
-    void nothingIsMissingBeforeItsLastChangesThoughAnotherStoreHasTheOthers() throws Exception {
+    void recordsNoGapIfEarlierChangesWentToAnotherStore() throws Exception {
         archive(waiting.end());
         Files.delete(waiting.file());
         Files.writeString(
@@ -161,7 +165,7 @@ class LostClusterTest {
                         .formatted(LINEAGE));
         is(State.DESTROYED);
 
-        new ArchiveLoop(home, cluster.state(), new Alone(), DUTIES, CLOCK).run();
+        archiveLoop(new ActiveDaemon()).run();
 
         try (var opened = ClusterStore.open(home, cluster)) {
             var log = opened.log(cluster).catalogue();
@@ -171,25 +175,25 @@ class LostClusterTest {
     }
 
     @Test
-    void itsLastChangesAreStoredAfterAnotherTookItsName() throws Exception {
+    void uploadsSpooledChangesAfterTheNameWasReused() throws Exception {
         claimFolder();
-        giveNameAway();
+        reuseName();
 
         whileADaemonRuns(this::expectStored);
     }
 
     @Test
-    void theFolderOfTheNextOfItsNameIsLeftAloneWhereNothingElseWasEverStored() throws Exception {
-        giveNameAway();
+    void leavesTheRepositoryAloneIfTheOldClusterNeverWroteToIt() throws Exception {
+        reuseName();
 
-        new ArchiveLoop(home, cluster.state(), new Alone(), DUTIES, CLOCK).run();
+        archiveLoop(new ActiveDaemon()).run();
 
         assertThat(SpoolState.of(cluster.state()).segments()).isEqualTo(1);
         assertThat(home.store().resolve("dev")).doesNotExist();
     }
 
     private void claimFolder() throws Exception {
-        var card =
+        var manifest =
                 new ClusterManifest(
                         "dev",
                         cluster.record().uid(),
@@ -199,11 +203,11 @@ class LostClusterTest {
                         Map.of(),
                         Instant.EPOCH);
         try (var opened = ClusterStore.open(home, cluster)) {
-            opened.backups().claim(card, cluster.pki().signer());
+            opened.backups().claim(manifest, cluster.pki().signer());
         }
     }
 
-    private void giveNameAway() throws IOException {
+    private void reuseName() throws IOException {
         is(State.DESTROYED);
         cluster.close();
         prepare().close();
@@ -211,16 +215,17 @@ class LostClusterTest {
     }
 
     @Test
-    void itsLossIsToldWithWhatARestoreWouldBringBack() throws Exception {
+    void reportsQuorumLossWithTheLatestRestorePoint() throws Exception {
         is(State.ACTIVE);
 
-        whileADaemonRuns(() -> DaemonTest.await(() -> note("QUORUM_LOST").isPresent()));
+        whileADaemonRuns(() -> DaemonTest.await(() -> decision("QUORUM_LOST").isPresent()));
 
-        assertThat(note("QUORUM_LOST").orElseThrow().text()).endsWith("; revision 4 is kept");
+        assertThat(decision("QUORUM_LOST").orElseThrow().text())
+                .endsWith("; revision 4 is restorable");
     }
 
-    private Optional<ReconcileStatus> note(String code) throws IOException {
-        return cluster.state().watchNote().filter(note -> note.code().equals(code));
+    private Optional<ReconcileStatus> decision(String code) throws IOException {
+        return cluster.state().watchNote().filter(decision -> decision.code().equals(code));
     }
 
     private interface Expectation {
@@ -237,7 +242,7 @@ class LostClusterTest {
         thread.join();
     }
 
-    static class Alone implements ClusterReconciler.Watch {
+    static class ActiveDaemon implements ClusterReconciler.Watch {
         @Override
         public void check() {}
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.daemon.metrics.Metrics;
+import dev.quorate.daemon.metrics.MetricsServer;
 
 import org.junit.jupiter.api.Test;
 
@@ -15,15 +16,16 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.InstantSource;
+import java.util.ArrayList;
 
-/// A port that somebody else has.
+/// Tests when the daemon opens its metrics port.
 class MetricsListenerTest {
-    private final Metrics numbers = new Metrics("1", InstantSource.system());
+    private final Metrics metrics = new Metrics("1", InstantSource.system());
 
     @Test
-    void isRefusedWithTheWayOutWhenAPersonAskedForIt() throws IOException {
+    void failsWithARemedyIfTheRequestedPortIsInUse() throws IOException {
         try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                var port = new MetricsListener(at(taken.getLocalPort(), true), numbers)) {
+                var port = new MetricsListener(at(taken.getLocalPort(), true), metrics)) {
             assertThatThrownBy(port::begin)
                     .isInstanceOfSatisfying(
                             OperatorException.class,
@@ -38,32 +40,39 @@ class MetricsListenerTest {
     }
 
     @Test
-    void isDoneWithoutWhenNobodyAskedAndTakenOnceItIsFree() throws IOException {
+    void retriesTheDefaultPortUntilItIsFree() throws IOException {
         var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         var number = taken.getLocalPort();
-        try (var port = new MetricsListener(at(number, false), numbers)) {
+        try (var port = new MetricsListener(at(number, false), metrics)) {
             port.begin();
             taken.close();
             port.tryAgain();
-            assertThat(serves(number)).as("tried again at once").isFalse();
+            assertThat(serves(number)).as("before the retry interval has passed").isFalse();
 
             port.tryAgain(System.nanoTime() + 6_000_000_000L);
             assertThat(serves(number)).isTrue();
         }
-        assertThat(serves(number)).as("after the end").isFalse();
+        assertThat(serves(number)).as("after closing").isFalse();
     }
 
     @Test
-    void isNotOpenedWhenItIsOff() throws IOException {
-        try (var port = new MetricsListener(new ListenAddress.Off(), numbers)) {
+    void opensNoPortWhenListeningIsOff() throws IOException {
+        var attempts = new ArrayList<InetSocketAddress>();
+        MetricsListener.Opener opener =
+                address -> {
+                    attempts.add(address);
+                    return MetricsServer.open(address, metrics);
+                };
+        try (var port = new MetricsListener(new ListenAddress.Off(), opener)) {
             port.begin();
-            port.tryAgain();
+            port.tryAgain(System.nanoTime() + 6_000_000_000L);
         }
+        assertThat(attempts).isEmpty();
     }
 
-    private static ListenAddress at(int port, boolean wanted) {
+    private static ListenAddress at(int port, boolean required) {
         return new ListenAddress.At(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), port), wanted);
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), port), required);
     }
 
     private static boolean serves(int port) {

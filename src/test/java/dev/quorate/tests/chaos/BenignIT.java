@@ -117,7 +117,7 @@ class BenignIT {
         try (var links = PeerLinks.among(watched.cluster());
                 var writer = Writer.to(watched.cluster())) {
             for (var rift : Rift.values()) {
-                for (var role : List.of("leader", "voter")) {
+                for (var role : List.of("leader", "follower")) {
                     watched.awaitWhole();
                     var victim = hostOf(watched, role);
                     tear(links, rift, victim, others(watched, victim));

@@ -31,7 +31,7 @@ final class FleetBench {
     private static final double MEBIBYTE = 1024 * 1024;
     private static final Pattern LOOKED =
             Pattern.compile(
-                    "quorate_cluster_look_timestamp_seconds\\{cluster=\"fleet-(\\d+)\"} (\\S+)");
+                    "quorate_cluster_probe_timestamp_seconds\\{cluster=\"fleet-(\\d+)\"} (\\S+)");
 
     private final Path launcher;
     private final Path directory;

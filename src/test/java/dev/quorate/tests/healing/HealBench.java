@@ -67,7 +67,7 @@ final class HealBench {
         var leaders = new ArrayList<Sample>();
         for (int i = 0; i < runs; i++) {
             elections.add(killed());
-            followers.add(wiped("voter"));
+            followers.add(wiped("follower"));
             leaders.add(wiped("leader"));
         }
         System.out.printf(

@@ -30,7 +30,7 @@ class HealingIT {
 
     @Test
     void replacesWipedFollower() throws Exception {
-        replacesWiped("voter");
+        replacesWiped("follower");
     }
 
     @Test

@@ -55,7 +55,7 @@ class NumbersIT {
                         "quorate_backup_last_revision{cluster=\"counted\"}");
 
         here.done("cluster", "pause", "counted", "--reason", "inspection", "--yes");
-        awaitNumber("quorate_autopilot_blocked{cluster=\"counted\",reason=\"PAUSED\"} 1.0");
+        awaitNumber("quorate_auto_repair_blocked{cluster=\"counted\",reason=\"PAUSED\"} 1.0");
         watched.cluster().process("local-1").kill();
         awaitNumber(
                 "quorate_cluster_members{cluster=\"counted\",role=\"voter\",state=\"crashed\"}"
@@ -63,13 +63,14 @@ class NumbersIT {
         // If the member was the leader, quorum returns only after an election.
         awaitNumber("quorate_cluster_has_quorum{cluster=\"counted\"} 1.0");
         awaitNumber("quorate_cluster_failure_tolerance{cluster=\"counted\"} 0.0");
+        awaitNumber("quorate_cluster_health{cluster=\"counted\",health=\"degraded\"} 1.0");
 
         here.done("cluster", "resume", "counted", "--yes");
         awaitNumber("quorate_cluster_failure_tolerance{cluster=\"counted\"} 1.0");
         awaitNumber(
                 "quorate_operations_total{cluster=\"counted\",kind=\"repair\",result=\"done\"}"
                         + " 1.0");
-        assertThat(scrape()).doesNotContain("quorate_autopilot_blocked", "state=\"crashed\"");
+        assertThat(scrape()).doesNotContain("quorate_auto_repair_blocked", "state=\"crashed\"");
 
         var lines = daemon.errors().lines().toList();
         assertThat(lines)

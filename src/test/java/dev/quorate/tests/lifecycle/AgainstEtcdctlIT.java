@@ -169,7 +169,7 @@ class AgainstEtcdctlIT {
                             member.path("name").asString(),
                             answer.path("Endpoint").asString(),
                             member.path("peerURLs").path(0).asString(),
-                            id.equals(leader) ? "leader" : "voter",
+                            id.equals(leader) ? "leader" : "follower",
                             status.path("version").asString(),
                             status.path("dbSize").asLong(),
                             status.path("dbSizeInUse").asLong(),

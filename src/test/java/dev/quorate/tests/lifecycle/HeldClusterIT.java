@@ -31,7 +31,7 @@ class HeldClusterIT {
                 "Nothing was changed.",
                 "with --wait",
                 "kill " + first.pid());
-        assertThat(shown.path("operation").path("what").asString())
+        assertThat(shown.path("operation").path("command").asString())
                 .isEqualTo("cluster scale 3 -c held");
 
         assertThat(

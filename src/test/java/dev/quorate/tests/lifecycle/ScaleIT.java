@@ -41,7 +41,7 @@ class ScaleIT {
                 assertThat(status.path("health").asString()).isEqualTo("HEALTHY");
                 assertThat(ManagedCluster.each(status, "role"))
                         .hasSize(voters)
-                        .allMatch(role -> role.equals("leader") || role.equals("voter"));
+                        .allMatch(role -> role.equals("leader") || role.equals("follower"));
                 Leftovers.expectNone(cluster, ManagedCluster.each(status, "host"));
                 writer.redirect(
                         ManagedCluster.members(status).map(ManagedCluster::endpoint).toList());

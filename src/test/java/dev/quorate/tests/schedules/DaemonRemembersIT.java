@@ -111,7 +111,7 @@ class DaemonRemembersIT {
                         .filter(name ->
                                 !Set.of(
                                                 "quorate_member_alarm",
-                                                "quorate_autopilot_blocked",
+                                                "quorate_auto_repair_blocked",
                                                 "quorate_clock_skew_seconds")
                                         .contains(name))
                         .collect(Collectors.toSet());

@@ -424,9 +424,9 @@ class BackupIT {
         quorate("backup", "now", "-c", "dev").expect(0);
 
         assertThat(quorate("cluster", "status", "dev").out())
-                .contains("last backup")
+                .contains("; last ")
                 .contains("ago")
-                .contains("hashkv");
+                .contains("(verified: hashkv)");
         assertThat(root.resolve("home/store/dev/cluster.json")).exists();
         try (var left = Files.list(root.resolve("home/clusters/dev/scratch"))) {
             assertThat(left).isEmpty();

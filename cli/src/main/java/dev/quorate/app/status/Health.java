@@ -1,46 +1,22 @@
 package dev.quorate.app.status;
 
-import dev.quorate.Failure;
-import dev.quorate.cli.output.ExitCode;
-import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.MemberView;
-
 import java.util.List;
 
-/// The overall state of a cluster.
+/// The verdict on a cluster, derived from its conditions.
 public enum Health {
     HEALTHY,
     DEGRADED,
     CRITICAL,
+    /// No member responds. The cluster may be down, or only unreachable from this machine.
     UNKNOWN;
 
-    /// @param wanted how many voters the specification names
-    public static Health of(ClusterView view, int wanted) {
-        if (view.hosts().stream().noneMatch(at -> at.answered().isPresent())) {
+    public static Health of(List<Condition> conditions) {
+        if (conditions.stream().anyMatch(each -> each.type() == Condition.Type.UNREACHABLE)) {
             return UNKNOWN;
         }
-        if (!view.quorum().held()) {
+        if (conditions.stream().anyMatch(each -> each.severity() == Condition.Severity.CRITICAL)) {
             return CRITICAL;
         }
-        var whole =
-                view.voters().size() >= wanted
-                        && view.voters().stream().allMatch(MemberView::healthy)
-                        && view.learners().isEmpty()
-                        && alarms(view).isEmpty();
-        return whole ? HEALTHY : DEGRADED;
-    }
-
-    /// What etcd itself raises, each once.
-    public static List<String> alarms(ClusterView view) {
-        return List.copyOf(view.alarms().keySet());
-    }
-
-    public int exitCode() {
-        return switch (this) {
-            case HEALTHY -> ExitCode.DONE;
-            case DEGRADED -> ExitCode.WARNINGS;
-            case CRITICAL -> ExitCode.CRITICAL;
-            case UNKNOWN -> Failure.CLUSTER_UNREACHABLE.exitCode();
-        };
+        return conditions.stream().anyMatch(Condition::affectsHealth) ? DEGRADED : HEALTHY;
     }
 }

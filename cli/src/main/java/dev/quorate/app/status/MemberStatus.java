@@ -1,163 +1,193 @@
 package dev.quorate.app.status;
 
-import dev.quorate.cli.output.Document;
+import com.fasterxml.jackson.annotation.JsonIgnore;
+
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
-import dev.quorate.manager.observe.MemberView.State;
-import dev.quorate.manager.observe.ProbeResult;
+import dev.quorate.manager.observe.ProbeResult.Answered;
 
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// One member, or one host while no member list is known.
+/// The status of one member. Values that only the member itself can report are empty if it did not
+/// respond.
 ///
-/// @param role empty while it is not known
-/// @param stopped whether a person stopped it
-/// @param quorum whether the cluster has one
+/// @param role `leader`, `follower` or `learner`; empty if no member returned the member list
+/// @param problem the cause of an exit according to the member's log, or why its host could not be
+///   inspected
+/// @param lag the number of Raft entries by which the member trails the most advanced voter
 public record MemberStatus(
-        Optional<HostView> host,
-        Optional<MemberView> member,
-        String role,
-        boolean stopped,
-        boolean quorum) {
-    /// All members in the order of their names.
+        String name,
+        String id,
+        String host,
+        Optional<String> role,
+        State state,
+        Optional<String> version,
+        Optional<String> clientUrl,
+        Optional<String> peerUrl,
+        Optional<Long> dbSize,
+        Optional<Long> dbSizeInUse,
+        Optional<Long> raftTerm,
+        Optional<Long> raftIndex,
+        Optional<Long> appliedIndex,
+        List<String> alarms,
+        Optional<String> problem,
+        @JsonIgnore Optional<Long> lag,
+        @JsonIgnore Optional<Duration> uptime) {
+    /// The state shown to operators. It refines [MemberView.State] with `STOPPED`, `SLOW` and
+    /// `PARTITIONED`.
+    public enum State {
+        HEALTHY,
+        LEARNING,
+        SLOW,
+        PARTITIONED,
+        UNRESPONSIVE,
+        UNSTARTED,
+        STOPPED,
+        CRASHED,
+        CORRUPT,
+        LOST,
+        UNKNOWN
+    }
+
+    /// Returns all members, sorted by name. Without a member list, the identity records on the
+    /// hosts are used.
     ///
-    /// @param stopped the members that a person stopped
+    /// @param stopped the members that an operator stopped
     public static List<MemberStatus> of(ClusterView view, Set<String> stopped) {
-        var rows = new ArrayList<MemberStatus>();
-        for (var member : view.members()) {
-            rows.add(
-                    new MemberStatus(
-                            member.host(),
-                            Optional.of(member),
-                            role(member, view),
-                            stopped.contains(name(Optional.of(member), member.host())),
-                            view.quorum().held()));
-        }
-        if (view.membership().isEmpty()) {
-            view.hosts().stream()
-                    .filter(at -> at.identity().isPresent())
-                    .forEach(at ->
-                            rows.add(
-                                    new MemberStatus(
-                                            Optional.of(at),
-                                            Optional.empty(),
-                                            "",
-                                            stopped.contains(at.identity().orElseThrow().member()),
-                                            false)));
-        }
-        rows.sort(Comparator.comparing(MemberStatus::name));
-        return rows;
+        var members =
+                view.membership().isPresent()
+                        ? view.members().stream()
+                                .map(member ->
+                                        of(view, Optional.of(member), member.host(), stopped))
+                        : view.hosts().stream()
+                                .filter(host -> host.identity().isPresent())
+                                .map(host ->
+                                        of(view, Optional.empty(), Optional.of(host), stopped));
+        return members.sorted(Comparator.comparing(MemberStatus::name)).toList();
+    }
+
+    private static MemberStatus of(
+            ClusterView view,
+            Optional<MemberView> member,
+            Optional<HostView> host,
+            Set<String> stopped) {
+        var identity = host.flatMap(HostView::identity);
+        var response = host.flatMap(HostView::answered);
+        // A learner has no name in the member list until it has caught up.
+        var name =
+                member.map(listed -> listed.member().name())
+                        .filter(text -> !text.isEmpty())
+                        .or(() -> identity.map(DataOwner::member))
+                        .orElse("");
+        var id =
+                member.map(listed -> listed.member().id())
+                        .or(() -> identity.flatMap(DataOwner::id));
+        var observed = member.map(MemberView::state).orElseGet(() -> stateOf(host.orElseThrow()));
+        return new MemberStatus(
+                name,
+                id.map(Object::toString).orElse(""),
+                host.map(each -> each.host().name()).orElse(""),
+                member.map(listed -> role(listed, view)),
+                refine(observed, response, stopped.contains(name), view.quorum().held()),
+                response.map(Answered::version),
+                host.map(each -> each.host().clientUrl()),
+                host.map(each -> each.host().peerUrl()),
+                response.map(Answered::dbSize),
+                response.map(Answered::dbSizeInUse),
+                response.map(Answered::raftTerm),
+                response.map(Answered::raftIndex),
+                response.map(Answered::appliedIndex),
+                response.map(Answered::alarms).orElse(List.of()),
+                host.flatMap(HostView::trouble).map(HostView.Trouble::text),
+                response.map(answer -> Math.max(0, view.appliedIndexMax() - answer.appliedIndex())),
+                host.flatMap(HostView::runningSince)
+                        .map(start -> Duration.between(start, view.at())));
     }
 
     private static String role(MemberView member, ClusterView view) {
         if (member.member().learner()) {
             return "learner";
         }
-        return view.leader()
-                        .filter(leader -> leader.member().id().equals(member.member().id()))
-                        .isPresent()
-                ? "leader"
-                : "voter";
+        return view.leader().filter(member::equals).isPresent() ? "leader" : "follower";
     }
 
-    /// The state in a word: one that a person stopped has not crashed, and one that still serves
-    /// its own data is not dead.
-    public String word() {
-        return switch (state()) {
-            case CRASHED -> stopped ? "STOPPED" : "CRASHED";
+    private static MemberView.State stateOf(HostView host) {
+        if (!host.reachable()) {
+            return MemberView.State.UNKNOWN;
+        }
+        if (host.running()) {
+            return MemberView.State.UNRESPONSIVE;
+        }
+        return host.data() == HostView.Data.PRESENT
+                ? MemberView.State.CRASHED
+                : MemberView.State.LOST;
+    }
+
+    private static State refine(
+            MemberView.State state,
+            Optional<Answered> response,
+            boolean stopped,
+            boolean hasQuorum) {
+        return switch (state) {
+            case HEALTHY -> State.HEALTHY;
+            case LEARNING -> State.LEARNING;
             case UNRESPONSIVE ->
-                    said().filter(ProbeResult.Answered::serializable)
-                            .map(this::hindered)
-                            .orElse("UNRESPONSIVE");
-            case HEALTHY, LEARNING, UNSTARTED, CORRUPT, LOST, UNKNOWN -> state().name();
+                    response.filter(Answered::serializable)
+                            .map(answer -> servingLocalReads(answer, hasQuorum))
+                            .orElse(State.UNRESPONSIVE);
+            case UNSTARTED -> State.UNSTARTED;
+            case CRASHED -> stopped ? State.STOPPED : State.CRASHED;
+            case CORRUPT -> State.CORRUPT;
+            case LOST -> State.LOST;
+            case UNKNOWN -> State.UNKNOWN;
         };
     }
 
-    /// Who has lost its peers gives up its leader within an election's time. Where the others have
-    /// no quorum either, it may be they who are gone.
-    private String hindered(ProbeResult.Answered said) {
-        if (said.leader().isPresent()) {
-            return "SLOW";
+    /// Classifies a member that serves only serializable reads. A partitioned member drops its
+    /// leader within an election timeout. Without quorum the same symptom may mean that its peers
+    /// are down.
+    private static State servingLocalReads(Answered response, boolean hasQuorum) {
+        if (response.leader().isPresent()) {
+            return State.SLOW;
         }
-        return quorum ? "PARTITIONED" : "UNRESPONSIVE";
+        return hasQuorum ? State.PARTITIONED : State.UNRESPONSIVE;
     }
 
-    public String name() {
-        return name(member, host);
-    }
-
-    /// A learner has none in the list until it has caught up.
-    private static String name(Optional<MemberView> member, Optional<HostView> host) {
-        return member.map(seen -> seen.member().name())
-                .filter(name -> !name.isEmpty())
-                .or(() -> host.flatMap(HostView::identity).map(who -> who.member()))
-                .orElse("");
-    }
-
-    public String id() {
-        return member.map(seen -> seen.member().id().toString())
-                .or(() ->
-                        host.flatMap(HostView::identity)
-                                .flatMap(who -> who.id())
-                                .map(Object::toString))
-                .orElse("");
-    }
-
-    /// Its name, or its id while it has none.
+    /// Returns the name, or the ID if the member has no name yet.
     public String label() {
-        return name().isEmpty() ? id() : name();
+        return name.isEmpty() ? id : name;
     }
 
-    public String hostName() {
-        return host.map(at -> at.host().name()).orElse("");
+    public boolean responded() {
+        return version.isPresent();
     }
 
-    public State state() {
-        return member.map(MemberView::state)
-                .orElseGet(() -> host.map(MemberStatus::stateOf).orElse(State.UNKNOWN));
+    boolean needsReplacement() {
+        return state == State.LOST || state == State.CORRUPT;
     }
 
-    private static State stateOf(HostView at) {
-        if (!at.reachable()) {
-            return State.UNKNOWN;
-        }
-        if (at.running()) {
-            return State.UNRESPONSIVE;
-        }
-        return at.data() == HostView.Data.PRESENT ? State.CRASHED : State.LOST;
-    }
-
-    public Optional<ProbeResult.Answered> said() {
-        return host.flatMap(HostView::answered);
-    }
-
-    /// What its last log lines blame for its end, or why nobody can tell.
-    public Optional<String> trouble() {
-        return host.flatMap(HostView::trouble).map(HostView.Trouble::text);
-    }
-
-    public Object document() {
-        return new Document()
-                .with("name", name())
-                .with("id", id())
-                .with("host", hostName())
-                .with("role", role)
-                .with("state", word())
-                .with("version", said().map(ProbeResult.Answered::version).orElse(null))
-                .with("clientUrl", host.map(at -> at.host().clientUrl()).orElse(null))
-                .with("peerUrl", host.map(at -> at.host().peerUrl()).orElse(null))
-                .with("dbSize", said().map(ProbeResult.Answered::dbSize).orElse(null))
-                .with("dbSizeInUse", said().map(ProbeResult.Answered::dbSizeInUse).orElse(null))
-                .with("raftTerm", said().map(ProbeResult.Answered::raftTerm).orElse(null))
-                .with("raftIndex", said().map(ProbeResult.Answered::raftIndex).orElse(null))
-                .with("appliedIndex", said().map(ProbeResult.Answered::appliedIndex).orElse(null))
-                .with("alarms", said().map(ProbeResult.Answered::alarms).orElse(List.of()))
-                .with("trouble", trouble().orElse(null))
-                .fields();
+    /// Returns the state as a sentence, such as `prod-3 is down`.
+    String describe() {
+        return label()
+                + switch (state) {
+                    case HEALTHY -> " is healthy";
+                    case LEARNING -> " is still a learner";
+                    case SLOW -> " is slow";
+                    case PARTITIONED -> " is partitioned from the leader";
+                    case UNRESPONSIVE ->
+                            responded() ? " cannot serve linearizable reads" : " is not responding";
+                    case UNSTARTED -> " has not been started";
+                    case STOPPED -> " was stopped by an operator";
+                    case CRASHED -> " is down";
+                    case CORRUPT -> " has corrupt data";
+                    case LOST -> " has lost its data";
+                    case UNKNOWN -> " is in an unknown state";
+                };
     }
 }

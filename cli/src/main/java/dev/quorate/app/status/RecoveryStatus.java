@@ -1,19 +1,22 @@
 package dev.quorate.app.status;
 
+import com.fasterxml.jackson.annotation.JsonValue;
+
 import dev.quorate.Text;
+import dev.quorate.app.status.Condition.Type;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
+import dev.quorate.backup.status.RepositorySummary.Hole;
 import dev.quorate.backup.status.RepositorySummary.Newest;
-import dev.quorate.cli.output.Document;
+import dev.quorate.backup.status.RepositorySummary.Window;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.state.file.FileClusterState;
 import dev.quorate.restore.drill.LatestDrill;
-
-import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -24,47 +27,74 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// How safe a cluster's history is, as far as it is known without asking a store.
+/// The backup and recovery status of a cluster, including its RPO. It is computed from the state
+/// directory, without contacting the backup store.
 ///
-/// @param createdAt of the cluster: its history begins there
-/// @param daemon whether one watches over it
-/// @param newest the last backup that a restore takes unasked
+/// @param createdAt when the cluster was created; there is nothing older to lose
+/// @param newest the newest snapshot that a restore would select by default
+/// @param summary the result of the last repository scan
 public record RecoveryStatus(
         ClusterSpec spec,
         Instant createdAt,
-        boolean daemon,
+        boolean daemonRunning,
         Optional<Newest> newest,
-        Optional<RepositorySummary> survey,
+        Optional<RepositorySummary> summary,
         Optional<ArchiverHeartbeat> archiver,
         List<Schedule> schedules,
         Optional<LatestDrill> drill,
         Instant now) {
-    private static final String LOOSE =
-            "no restore takes it unasked, since every snapshot that leads there is suspect or"
-                    + " damaged";
+    /// The JSON form of the status.
+    record Report(
+            Optional<String> lastSnapshot,
+            Optional<String> lastSnapshotId,
+            Optional<Instant> lastSnapshotAt,
+            Optional<String> level,
+            Optional<Instant> nextSnapshot,
+            Optional<DrillReport> lastDrill,
+            Optional<Instant> nextDrill,
+            boolean archiving,
+            Optional<Long> archivedRevision,
+            Duration rpoSeconds,
+            Optional<Long> rpoObjectiveSeconds,
+            boolean objectiveMissed,
+            Optional<Instant> windowStart,
+            Optional<Instant> windowEnd,
+            List<Hole> gaps) {}
+
+    record DrillReport(
+            Instant at,
+            long ageSeconds,
+            boolean passed,
+            Optional<String> problem,
+            Duration seconds,
+            long revision) {}
 
     public static RecoveryStatus of(Cluster cluster, Instant now) throws IOException {
-        var spec = cluster.spec();
-        var survey = RepositorySummary.read(cluster.state());
+        return of(cluster.state(), cluster.spec(), cluster.daemon().isPresent(), now);
+    }
+
+    public static RecoveryStatus of(
+            FileClusterState state, ClusterSpec spec, boolean daemonRunning, Instant now)
+            throws IOException {
+        var summary = RepositorySummary.read(state);
         return new RecoveryStatus(
                 spec,
-                cluster.record().createdAt(),
-                cluster.daemon().isPresent(),
-                newest(LatestBackup.read(cluster.state()), survey, now),
-                survey,
-                ArchiverHeartbeat.read(cluster.state()),
-                new ScheduleRecords(cluster.state()).schedules(spec),
-                LatestDrill.read(cluster.state()),
+                state.record().createdAt(),
+                daemonRunning,
+                newest(LatestBackup.read(state), summary, now),
+                summary,
+                ArchiverHeartbeat.read(state),
+                new ScheduleRecords(state).schedules(spec),
+                LatestDrill.read(state),
                 now);
     }
 
-    /// Whoever has asked the store since knows what has become of the last one.
+    /// Prefers the repository scan to the local record of the last backup if the scan is newer.
     private static Optional<Newest> newest(
-            Optional<LatestBackup> taken, Optional<RepositorySummary> survey, Instant now) {
-        var last =
-                taken.flatMap(LatestBackup::choosable)
-                        .filter(backup ->
-                                survey.filter(answer -> answer.answersFor(backup)).isEmpty())
+            Optional<LatestBackup> latest, Optional<RepositorySummary> summary, Instant now) {
+        var unscanned =
+                latest.flatMap(LatestBackup::choosable)
+                        .filter(backup -> summary.filter(scan -> scan.answersFor(backup)).isEmpty())
                         .map(backup ->
                                 new Newest(
                                         backup.id(),
@@ -72,65 +102,63 @@ public record RecoveryStatus(
                                         backup.takenAt(),
                                         backup.level(),
                                         backup.storedAt()));
-        return Stream.of(survey.flatMap(RepositorySummary::newest), last)
+        return Stream.of(summary.flatMap(RepositorySummary::newest), unscanned)
                 .flatMap(Optional::stream)
                 .max(RepositorySummary.newestAt(now, Newest::takenAt));
     }
 
-    /// Changes that no restore would bring back unasked protect nobody.
-    private Optional<ArchiverHeartbeat> protecting() {
-        return archiver.filter(_ -> !loose());
+    /// Returns the current RPO: how far back writes would be lost if the cluster were lost now.
+    public Duration rpo() {
+        var rpo = Duration.between(protectedUntil(), now);
+        return rpo.isNegative() ? Duration.ZERO : rpo;
     }
 
-    /// A snapshot that was taken since may lead there.
-    private boolean loose() {
-        return survey.filter(answer ->
-                        newest.filter(last -> last.takenAt().isAfter(answer.at())).isEmpty())
+    private Instant protectedUntil() {
+        return storedUntil().filter(createdAt::isBefore).orElse(createdAt);
+    }
+
+    /// Returns the time up to which all writes are in the backup store.
+    private Optional<Instant> storedUntil() {
+        return Stream.of(
+                        newest.map(Newest::takenAt),
+                        window().map(Window::end),
+                        usableArchive().flatMap(ArchiverHeartbeat::currentAsOf))
+                .flatMap(Optional::stream)
+                .filter(time -> !time.isAfter(now))
+                .max(Comparator.naturalOrder());
+    }
+
+    /// Ignores the archive if a default restore could not use it.
+    private Optional<ArchiverHeartbeat> usableArchive() {
+        return archiver.filter(_ -> !lacksBaseSnapshot());
+    }
+
+    /// Returns whether the last scan found no usable snapshot for the newest archived changes, and
+    /// no snapshot was taken since.
+    private boolean lacksBaseSnapshot() {
+        return summary.filter(
+                        scan -> newest.filter(last -> last.takenAt().isAfter(scan.at())).isEmpty())
                 .map(RepositorySummary::baseMissing)
                 .orElse(false);
     }
 
-    /// Up to when everything is stored elsewhere; empty when nothing is known to be.
-    private Optional<Instant> storedUntil() {
-        return Stream.of(
-                        newest.map(Newest::takenAt),
-                        survey.flatMap(RepositorySummary::window)
-                                .map(RepositorySummary.Window::end),
-                        protecting().flatMap(ArchiverHeartbeat::currentAsOf))
-                .flatMap(Optional::stream)
-                .filter(moment -> !moment.isAfter(now))
-                .max(Comparator.naturalOrder());
-    }
-
-    /// Everything before is safe: stored, or from before there was the cluster.
-    private Instant safeUntil() {
-        return storedUntil().filter(createdAt::isBefore).orElse(createdAt);
-    }
-
-    /// What would be lost with the cluster now.
-    private Duration exposed() {
-        var exposed = Duration.between(safeUntil(), now);
-        return exposed.isNegative() ? Duration.ZERO : exposed;
-    }
-
-    /// The newest point that is stored, in words.
+    /// Describes the newest point that can be restored.
     public String restorable() {
         return Stream.of(
                         newest.map(Newest::revision),
-                        survey.flatMap(RepositorySummary::window)
-                                .map(RepositorySummary.Window::lastRevision),
-                        protecting().map(ArchiverHeartbeat::archivedRevision))
+                        window().map(Window::lastRevision),
+                        usableArchive().map(ArchiverHeartbeat::archivedRevision))
                 .flatMap(Optional::stream)
                 .filter(revision -> revision > 0)
                 .max(Comparator.naturalOrder())
                 .map(revision ->
-                        "a restore would bring back revision %d%s"
+                        "the latest restorable point is revision %d%s"
                                 .formatted(
                                         revision,
                                         storedUntil()
-                                                .map(until -> ", of " + Text.time(until))
+                                                .map(until -> " (" + Text.time(until) + ")")
                                                 .orElse("")))
-                .orElse("no backup of it is known here");
+                .orElse("no backup is recorded in the state directory");
     }
 
     public boolean objectiveMissed() {
@@ -138,247 +166,174 @@ public record RecoveryStatus(
     }
 
     private boolean rpoMissed() {
-        return spec.objectives().rpo().filter(rpo -> exposed().compareTo(rpo) > 0).isPresent();
-    }
-
-    /// By the last drill. How long one took that failed says nothing.
-    private boolean rtoMissed() {
-        return drill.filter(last -> last.problem().isEmpty())
-                .map(last -> Duration.ofMillis(last.tookMillis()))
-                .filter(took ->
-                        spec.objectives().rto().filter(rto -> took.compareTo(rto) > 0).isPresent())
+        return spec.objectives()
+                .rpo()
+                .filter(objective -> rpo().compareTo(objective) > 0)
                 .isPresent();
     }
 
-    private String lastSnapshot() {
-        return newest.map(backup ->
-                        "%s ago, revision %d (%s)"
-                                .formatted(
-                                        Text.age(Duration.between(backup.takenAt(), now)),
-                                        backup.revision(),
-                                        backup.id()))
-                .orElse("");
+    /// Compares the last drill with the objective. The duration of a failed drill is meaningless.
+    private boolean rtoMissed() {
+        return drill.filter(last -> last.problem().isEmpty())
+                .flatMap(last ->
+                        spec.objectives()
+                                .rto()
+                                .filter(objective -> duration(last).compareTo(objective) > 0))
+                .isPresent();
     }
 
-    private Optional<Instant> next(JobType kind) {
+    private static Duration duration(LatestDrill drill) {
+        return Duration.ofMillis(drill.tookMillis());
+    }
+
+    public Optional<Instant> nextRun(JobType type) {
         return schedules.stream()
-                .filter(schedule -> schedule.kind() == kind)
+                .filter(schedule -> schedule.kind() == type)
                 .findFirst()
                 .flatMap(schedule -> schedule.nextAfter(now));
     }
 
-    private boolean archiving() {
-        return archiver.filter(note -> note.running(now) && !note.stuck()).isPresent();
+    public boolean archiving() {
+        return archiver.filter(heartbeat -> heartbeat.running(now) && !heartbeat.stuck())
+                .isPresent();
     }
 
-    private Optional<Long> archivedRevision() {
+    public Optional<Long> archivedRevision() {
         return archiver.map(ArchiverHeartbeat::archivedRevision)
                 .filter(revision -> revision > 0)
+                .or(() -> window().map(Window::lastRevision));
+    }
+
+    /// Returns the recovery window as of the last repository scan.
+    public Optional<Window> window() {
+        return summary.flatMap(RepositorySummary::window);
+    }
+
+    /// Returns the end of the recovery window, including changes archived since the last scan.
+    public Optional<Instant> windowEnd() {
+        return window().map(window ->
+                usableArchive()
+                        .flatMap(ArchiverHeartbeat::currentAsOf)
+                        .filter(current -> current.isAfter(window.end()))
+                        .orElse(window.end()));
+    }
+
+    /// Returns why archiving fails, if it is enabled and should be running.
+    public Optional<String> archiveProblem() {
+        if (spec.backup().archive().isEmpty() || !(daemonRunning || archiving())) {
+            return Optional.empty();
+        }
+        return archiver.map(ArchiverHeartbeat::problem)
+                .filter(problem -> !problem.isEmpty())
                 .or(() ->
-                        survey.flatMap(RepositorySummary::window)
-                                .map(RepositorySummary.Window::lastRevision));
+                        lacksBaseSnapshot()
+                                ? Optional.of(
+                                        "every snapshot that the archive builds on is suspect or"
+                                                + " corrupt")
+                                : Optional.empty());
     }
 
-    private Optional<Instant> windowEnd() {
-        return survey.flatMap(RepositorySummary::window)
-                .map(window ->
-                        protecting()
-                                .flatMap(ArchiverHeartbeat::currentAsOf)
-                                .filter(current -> current.isAfter(window.end()))
-                                .orElse(window.end()));
-    }
-
-    private List<RepositorySummary.Hole> gaps() {
-        return survey.flatMap(RepositorySummary::window)
-                .map(RepositorySummary.Window::gaps)
-                .orElse(List.of());
-    }
-
-    /// Nobody misses what the rules of retention removed.
-    private String gapText() {
-        long missed = gaps().stream().filter(gap -> !gap.intended()).count();
-        return missed == 0 ? "" : ", %d gaps".formatted(missed);
-    }
-
-    public Document document() {
-        return new Document()
-                .with("lastSnapshot", lastSnapshot().isEmpty() ? null : lastSnapshot())
-                .with("lastSnapshotId", newest.map(Newest::id).orElse(null))
-                .with("lastSnapshotAt", newest.map(each -> each.takenAt().toString()).orElse(null))
-                .with("level", newest.map(Newest::level).orElse(null))
-                .with("nextSnapshot", next(JobType.SNAPSHOT).map(Instant::toString).orElse(null))
-                .with("lastDrill", drillDocument())
-                .with("nextDrill", next(JobType.DRILL).map(Instant::toString).orElse(null))
-                .with("archiving", archiving())
-                .with("archivedRevision", archivedRevision().orElse(null))
-                .with("rpoSeconds", exposed().toMillis() / 1_000.0)
-                .with(
-                        "rpoObjectiveSeconds",
-                        spec.objectives().rpo().map(Duration::toSeconds).orElse(null))
-                .with("objectiveMissed", objectiveMissed())
-                .with(
-                        "windowStart",
-                        survey.flatMap(RepositorySummary::window)
-                                .map(window -> window.start().toString())
-                                .orElse(null))
-                .with("windowEnd", windowEnd().map(Instant::toString).orElse(null))
-                .with(
-                        "gaps",
-                        gaps().stream()
-                                .map(gap ->
-                                        new Document()
-                                                .with("firstRevision", gap.firstRevision())
-                                                .with("lastRevision", gap.lastRevision())
-                                                .with("reasons", gap.reasons())
-                                                .fields())
-                                .toList());
-    }
-
-    public List<String> lines() {
-        var lines = new ArrayList<String>();
-        lines.add(
-                "Protect  last backup %s%s"
-                        .formatted(
-                                newest.map(last -> lastSnapshot() + ", " + last.level())
-                                        .orElse("none known"),
-                                comes(JobType.SNAPSHOT)));
-        if (spec.backup().archive().isPresent() || archiver.isPresent()) {
-            lines.add("Archive  " + archiveText());
+    List<Condition> conditions() {
+        var conditions = new ArrayList<>(failingJobs());
+        var jobRemedy = conditions.stream().flatMap(job -> job.remedy().stream()).findFirst();
+        var archiveStatus = "quorate backup archive status -c " + spec.name();
+        var drStatus = "quorate dr status -c " + spec.name();
+        if (rpoMissed()) {
+            var objective = spec.objectives().rpo().orElseThrow();
+            var remedy =
+                    jobRemedy.orElse(
+                            spec.backup().archive().isPresent()
+                                    ? archiveStatus
+                                    : "quorate backup now -c " + spec.name());
+            var message =
+                    "RPO is %s, above the objective of %s"
+                            .formatted(Text.age(rpo()), Text.age(objective));
+            conditions.add(
+                    Condition.of(Type.RPO_MISSED, message)
+                            .withSince(protectedUntil().plus(objective))
+                            .withRemedy(daemonRunning ? remedy : "quorate daemon run"));
         }
-        windowEnd()
-                .ifPresent(end ->
-                        lines.add(
-                                "Window   %s to %s%s"
-                                        .formatted(
-                                                Text.time(
-                                                        survey.flatMap(RepositorySummary::window)
-                                                                .orElseThrow()
-                                                                .start()),
-                                                Text.time(end),
-                                                gapText())));
-        spec.objectives()
-                .rpo()
-                .ifPresent(rpo ->
-                        lines.add(
-                                "RPO      %s now, objective %s%s"
-                                        .formatted(
-                                                Text.age(exposed()),
-                                                Text.age(rpo),
-                                                rpoMissed() ? ": MISSED" : "")));
-        if (drill.isPresent() || spec.drills().isPresent()) {
-            lines.add(
-                    "Drill    %s%s"
+        if (rtoMissed()) {
+            var last = drill.orElseThrow();
+            var message =
+                    "the last drill took %s, above the RTO objective of %s"
                             .formatted(
-                                    drill.map(this::drillText).orElse("none yet"),
-                                    comes(JobType.DRILL)));
+                                    Text.seconds(duration(last)),
+                                    Text.age(spec.objectives().rto().orElseThrow()));
+            conditions.add(
+                    Condition.of(Type.RTO_MISSED, message)
+                            .withSince(last.at())
+                            .withRemedy(drStatus));
         }
-        schedules.stream()
-                .filter(schedule -> schedule.standing().problem().isPresent())
-                .forEach(schedule ->
-                        lines.add(
-                                "Failing  %s: %s"
-                                        .formatted(
-                                                schedule.kind().text(),
-                                                schedule.standing()
-                                                        .problem()
-                                                        .orElseThrow()
-                                                        .text())));
-        return lines;
+        drill.ifPresent(last ->
+                last.problem()
+                        .ifPresent(problem ->
+                                conditions.add(
+                                        Condition.of(
+                                                        Type.DRILL_FAILED,
+                                                        "the last drill failed: " + problem)
+                                                .withSince(last.at())
+                                                .withRemedy(drStatus))));
+        archiveProblem()
+                .ifPresent(problem ->
+                        conditions.add(
+                                Condition.of(
+                                                Type.ARCHIVE_FAILING,
+                                                "archiving is failing: " + problem)
+                                        .withRemedy(archiveStatus)));
+        return conditions;
     }
 
-    /// Schedules are a daemon's: without one nothing comes.
-    private String comes(JobType kind) {
-        if (!daemon) {
-            return "";
-        }
-        return next(kind)
-                .map(next -> ", next in " + Text.age(Duration.between(now, next)))
-                .orElse("");
+    private List<Condition> failingJobs() {
+        return schedules.stream()
+                .flatMap(schedule ->
+                        schedule
+                                .standing()
+                                .problem()
+                                .map(problem ->
+                                        Condition.of(
+                                                        Type.JOB_FAILING,
+                                                        "scheduled %s: %s"
+                                                                .formatted(
+                                                                        schedule.kind().text(),
+                                                                        problem.text()))
+                                                .withSince(problem.at())
+                                                .withRemedy(problem.remedy()))
+                                .stream())
+                .toList();
     }
 
-    private String drillText(LatestDrill last) {
-        var age = Text.age(Duration.between(last.at(), now));
-        if (last.problem().isPresent()) {
-            return "FAILED %s ago: %s".formatted(age, Text.printable(last.problem().get()));
-        }
-        var took = Duration.ofMillis(last.tookMillis());
-        return "passed %s ago: back in %s%s"
-                .formatted(
-                        age,
-                        Text.seconds(took),
-                        spec.objectives()
-                                .rto()
-                                .map(rto ->
-                                        ", objective %s%s"
-                                                .formatted(
-                                                        Text.age(rto),
-                                                        rtoMissed() ? ": MISSED" : ""))
-                                .orElse(""));
+    /// Formats the time that has passed since `time`, such as `41m ago`.
+    public String ago(Instant time) {
+        return Text.age(Duration.between(time, now)) + " ago";
     }
 
-    private @Nullable Object drillDocument() {
-        return drill.map(last ->
-                        new Document()
-                                .with("at", last.at().toString())
-                                .with("ageSeconds", Duration.between(last.at(), now).toSeconds())
-                                .with("passed", last.problem().isEmpty())
-                                .with("problem", last.problem().orElse(null))
-                                .with("seconds", last.tookMillis() / 1_000.0)
-                                .with("revision", last.revision())
-                                .fields())
-                .orElse(null);
-    }
-
-    private String archiveText() {
-        if (spec.backup().archive().isEmpty()) {
-            return "off";
-        }
-        var revision = archivedRevision().map(last -> "revision %d".formatted(last)).orElse("none");
-        if (!archiving()) {
-            var problem = archiver.map(ArchiverHeartbeat::problem).filter(text -> !text.isEmpty());
-            return revision
-                    + (daemon
-                            ? ", nothing is archived now"
-                                    + problem.map(text -> ": " + text).orElse("")
-                            : ", not running: no daemon runs");
-        }
-        var note = archiver.orElseThrow();
-        return "%s, %s%s%s"
-                .formatted(
-                        revision,
-                        note.state(),
-                        note.currentAsOf()
-                                .map(current ->
-                                        ", all up to %s ago"
-                                                .formatted(
-                                                        Text.age(Duration.between(current, now))))
-                                .orElse(""),
-                        note.problem().isEmpty()
-                                ? loose() ? "; " + LOOSE : ""
-                                : ": " + note.problem());
-    }
-
-    /// What to type when something is wrong.
-    public Optional<String> next() {
-        var failing =
-                schedules.stream()
-                        .flatMap(schedule -> schedule.standing().problem().stream())
-                        .map(problem -> problem.remedy())
-                        .filter(remedy -> !remedy.isEmpty())
-                        .findFirst();
-        if (!rpoMissed()) {
-            return failing.or(() ->
-                    rtoMissed()
-                            ? Optional.of("quorate dr status -c " + spec.name())
-                            : Optional.empty());
-        }
-        if (!daemon) {
-            return Optional.of("quorate daemon run");
-        }
-        return failing.or(() ->
-                Optional.of(
-                        spec.backup().archive().isPresent()
-                                ? "quorate backup archive status -c " + spec.name()
-                                : "quorate backup now -c " + spec.name()));
+    @JsonValue
+    Report report() {
+        return new Report(
+                newest.map(last ->
+                        "%s, revision %d (%s)"
+                                .formatted(ago(last.takenAt()), last.revision(), last.id())),
+                newest.map(Newest::id),
+                newest.map(Newest::takenAt),
+                newest.map(Newest::level),
+                nextRun(JobType.SNAPSHOT),
+                drill.map(last ->
+                        new DrillReport(
+                                last.at(),
+                                Duration.between(last.at(), now).toSeconds(),
+                                last.problem().isEmpty(),
+                                last.problem(),
+                                duration(last),
+                                last.revision())),
+                nextRun(JobType.DRILL),
+                archiving(),
+                archivedRevision(),
+                rpo(),
+                spec.objectives().rpo().map(Duration::toSeconds),
+                objectiveMissed(),
+                window().map(Window::start),
+                windowEnd(),
+                window().map(Window::gaps).orElse(List.of()));
     }
 }

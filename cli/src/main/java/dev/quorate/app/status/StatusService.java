@@ -4,11 +4,14 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.AppContext;
+import dev.quorate.app.Errors;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.certs.RenewalPlan;
 import dev.quorate.app.certs.TlsEndpoint;
+import dev.quorate.app.status.Conditions.Diagnosis;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.certs.CertificateStatus;
-import dev.quorate.cli.cluster.StatusView;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.IdentityRecord;
@@ -19,68 +22,130 @@ import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep.RecordMemberId;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
+
+import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
-/// Puts together what `cluster status` and `cluster list` show.
-public final class StatusService {
-    private StatusService() {}
+/// Reports the status of clusters and of the daemon. It changes nothing.
+public record StatusService(AppContext app) {
+    /// The default time that a member has to respond.
+    public static final Duration PROBE_TIMEOUT = Duration.ofMillis(1500);
 
-    public static StatusView of(Cluster cluster, Duration deadline)
+    private static final Duration LIST_PROBE_TIMEOUT = Duration.ofSeconds(1);
+
+    /// Probes a cluster and returns its status.
+    ///
+    /// @param name null for the only cluster
+    /// @param timeout how long each member has to respond
+    public ClusterStatus status(@Nullable String name, Duration timeout)
+            throws IOException, InterruptedException {
+        try (var cluster = app.open(name)) {
+            return status(cluster, timeout);
+        }
+    }
+
+    private ClusterStatus status(Cluster cluster, Duration timeout)
             throws IOException, InterruptedException {
         AppContext.requireNotDestroyed(cluster);
-        var seen = cluster.state().appliedIndexes();
-        var view = cluster.observe(deadline);
+        var indexes = cluster.state().appliedIndexes();
+        var view = cluster.observe(timeout);
         var expiry = CertificateStatus.earliestExpiry(cluster.pki());
-        // The whole journal is read for it, so only where something is wrong.
-        var history =
-                Health.of(view, cluster.spec().members()) == Health.HEALTHY
-                        ? Optional.<ClusterHistory>empty()
-                        : Optional.of(cluster.history(new Intent.Repair(), seen));
-        return new StatusView(
+        var operation = cluster.state().locks().holder(Role.OPERATION);
+        // A diagnosis reads the whole journal, so it is skipped while all members are healthy.
+        var diagnosis =
+                Conditions.availability(cluster.spec(), view, Diagnosis.NONE).isEmpty()
+                        ? Diagnosis.NONE
+                        : diagnose(
+                                cluster,
+                                view,
+                                cluster.history(new Intent.Repair(), indexes),
+                                expiry);
+        var incomplete = IncompleteLifecycle.of(cluster);
+        if (incomplete.isPresent()) {
+            // The holder of the lock may be finishing the creation or destruction right now.
+            diagnosis =
+                    new Diagnosis(
+                            diagnosis.stopped(),
+                            incomplete.filter(_ -> operation.isEmpty()).map(Refuse::remedy));
+        }
+        var recovery = RecoveryStatus.of(cluster, view.at());
+        var conditions = Conditions.of(cluster.state(), view, recovery, expiry, diagnosis);
+        var health = Health.of(conditions);
+        var quorum = view.quorum();
+        return new ClusterStatus(
                 cluster.name(),
-                view,
-                cluster.spec().members(),
+                "managed",
+                health != Health.UNKNOWN,
+                view.membership().map(list -> "%016x".formatted(list.clusterId())).orElse(""),
                 lineage(cluster, view),
-                cluster.state().locks().holder(Role.OPERATION),
-                expiry.map(Text::time).orElse(""),
-                RecoveryStatus.of(cluster, view.at()),
-                new RemediationStatus(
-                        cluster.daemon(),
-                        cluster.state().orders(),
-                        cluster.state().watchNote(),
-                        history.map(known -> known.vigil().stopped()).orElse(Set.of())),
-                IncompleteLifecycle.of(cluster).map(Refuse::remedy),
-                history.isPresent()
-                        ? healing(cluster, view, history.get(), expiry)
-                        : renewal(cluster, view.at(), expiry));
+                health,
+                conditions,
+                new ClusterStatus.QuorumStatus(
+                        quorum.voters(), quorum.healthy(), quorum.need(), quorum.tolerate()),
+                view.leader().map(leader -> leader.member().id().toString()),
+                view.revision(),
+                view.membership().map(Membership::confirmed).orElse(false),
+                MemberStatus.of(view, diagnosis.stopped()),
+                new ClusterStatus.BackupTarget(
+                        ClusterStore.address(app.stateDirectory(), cluster).toString(),
+                        !cluster.spec().backup().recipients().isEmpty()),
+                recovery,
+                new ClusterStatus.Certificates(expiry.map(Text::time)),
+                operation.map(holder ->
+                        new ClusterStatus.RunningOperation(
+                                holder.what(), holder.person(), holder.since(), holder.pid())),
+                RemediationStatus.of(cluster, view.at()),
+                next(conditions, health));
     }
 
-    /// What the daemon says where it does nothing, whether one runs or not. Without certificates
-    /// nothing else helps.
-    private static Optional<String> healing(
+    /// Joins the remedies of the conditions behind the verdict, or of the warnings if the cluster
+    /// is healthy.
+    private static Optional<String> next(List<Condition> conditions, Health health) {
+        return conditions.stream()
+                .filter(condition ->
+                        health == Health.HEALTHY
+                                ? condition.severity() == Condition.Severity.WARNING
+                                : condition.affectsHealth())
+                .flatMap(condition -> condition.remedy().stream())
+                .flatMap(String::lines)
+                .distinct()
+                .reduce((first, second) -> first + "\n" + second);
+    }
+
+    /// Asks the planner whether it would refuse to repair the cluster. An expired certificate takes
+    /// precedence, because no other remedy works until it is renewed.
+    private static Diagnosis diagnose(
             Cluster cluster, ClusterView view, ClusterHistory history, Optional<Instant> expiry)
             throws IOException, InterruptedException {
+        var stopped = history.vigil().stopped();
         if (expiry.filter(end -> !end.isAfter(view.at())).isPresent()
                 && renewable(cluster, view.at())) {
-            return Optional.of("quorate certs renew -c " + cluster.name());
+            return new Diagnosis(stopped, Optional.of("quorate certs renew -c " + cluster.name()));
         }
         var preview = PlanPreview.of(cluster.spec(), view, history, view.at());
-        // A record that is only brought up to date helps nobody.
-        return preview.steps().stream().allMatch(next -> next.step() instanceof RecordMemberId)
-                        && preview.end() instanceof Refuse refuse
-                        && refuse.code() != ErrorCode.PAUSED
-                ? Optional.of(refuse.remedy())
-                : Optional.empty();
+        // Recording a member ID is bookkeeping, not a repair.
+        var repairsNothing =
+                preview.steps().stream().allMatch(next -> next.step() instanceof RecordMemberId);
+        return new Diagnosis(
+                stopped,
+                repairsNothing
+                                && preview.end() instanceof Refuse refuse
+                                && refuse.code() != ErrorCode.PAUSED
+                        ? Optional.of(refuse.remedy())
+                        : Optional.empty());
     }
 
-    /// With an expired certificate a member serves nobody, whatever else is done, and to renew it
-    /// takes no quorum. Those of other clients are not ours to renew.
+    /// Returns whether `certs renew` has work to do. It needs no quorum, but it does not renew the
+    /// certificates of other clients.
     private static boolean renewable(Cluster cluster, Instant now)
             throws IOException, InterruptedException {
         try {
@@ -91,29 +156,22 @@ public final class StatusService {
                             true)
                     .isEmpty();
         } catch (OperatorException _) {
-            // An authority is unusable: the renewal says which, and what to do about it.
+            // A CA is unusable. `certs renew` names it and prints the remedy.
             return true;
         }
     }
 
-    /// The daemon renews what has less than a third of its life left.
-    private static Optional<String> renewal(Cluster cluster, Instant now, Optional<Instant> expiry)
-            throws IOException {
-        var late = now.plus(cluster.spec().tls().leafValidity().dividedBy(4));
-        return expiry.filter(end -> end.isBefore(late))
-                .map(_ -> "quorate certs status -c " + cluster.name());
-    }
-
-    /// As backups carry it. While no member answers, the records on the hosts still tell the
-    /// cluster's id.
-    private static String lineage(Cluster cluster, ClusterView view)
+    /// Returns the lineage ID. If no member responds, the cluster ID comes from the hosts' identity
+    /// records.
+    private static Optional<String> lineage(Cluster cluster, ClusterView view)
             throws IOException, InterruptedException {
-        var told = view.membership().map(Membership::clusterId);
-        var id = told.isPresent() ? told : recorded(cluster);
-        return id.isPresent() ? LineageId.of(id.get(), cluster.record().incarnation()).text() : "";
+        var reported = view.membership().map(Membership::clusterId);
+        var clusterId = reported.isPresent() ? reported : recordedClusterId(cluster);
+        var incarnation = cluster.record().incarnation();
+        return clusterId.map(id -> LineageId.of(id, incarnation).text());
     }
 
-    private static Optional<Long> recorded(Cluster cluster)
+    private static Optional<Long> recordedClusterId(Cluster cluster)
             throws IOException, InterruptedException {
         var uid = cluster.record().uid();
         for (var host : cluster.spec().hosts()) {
@@ -127,10 +185,85 @@ public final class StatusService {
                 if (id.isPresent()) {
                     return id;
                 }
-            } catch (IOException unreadable) {
-                // Another host may tell.
+            } catch (IOException _) {
+                // Try the next host.
             }
         }
         return Optional.empty();
+    }
+
+    /// Lists all clusters. A cluster with unreadable files causes a warning and does not hide the
+    /// others.
+    public List<ClusterSummary> list(boolean includeDestroyed, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var clusters = new ArrayList<ClusterSummary>();
+        for (var name : app.stateDirectory().clusters()) {
+            try (var cluster = app.clusters().open(name)) {
+                var state = cluster.record().state();
+                var version = Optional.of(cluster.spec().version().toString());
+                if (state != State.DESTROYED) {
+                    var status = status(cluster, LIST_PROBE_TIMEOUT);
+                    clusters.add(
+                            new ClusterSummary(
+                                    name,
+                                    state == State.ACTIVE ? status.health().name() : state.name(),
+                                    Optional.of(status.members().size())
+                                            .filter(_ -> !status.clusterId().isEmpty()),
+                                    version,
+                                    Optional.of(status.revision())
+                                            .filter(_ -> status.reachable())));
+                } else if (includeDestroyed) {
+                    clusters.add(
+                            new ClusterSummary(
+                                    name, state.name(), Optional.of(0), version, Optional.empty()));
+                }
+            } catch (OperatorException | IOException e) {
+                warnUnreadable(progress, name, e);
+                clusters.add(
+                        new ClusterSummary(
+                                name,
+                                Health.UNKNOWN.name(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty()));
+            }
+        }
+        return clusters;
+    }
+
+    /// Returns the status of the daemon. A cluster with unreadable files causes a warning and does
+    /// not hide the others.
+    public DaemonStatus daemon(ProgressListener progress) throws IOException {
+        var directory = app.stateDirectory();
+        var daemon = directory.watch().holder(Role.LEADER);
+        var clusters = new ArrayList<DaemonStatus.Entry>();
+        for (var name : directory.clusters()) {
+            try {
+                var state = directory.cluster(name).orElseThrow();
+                if (state.record().state() != State.DESTROYED) {
+                    clusters.add(
+                            new DaemonStatus.Entry(
+                                    name, state.watchNote().map(DaemonDecision::of)));
+                }
+            } catch (OperatorException | IOException e) {
+                warnUnreadable(progress, name, e);
+                clusters.add(new DaemonStatus.Entry(name, Optional.empty()));
+            }
+        }
+        return new DaemonStatus(
+                daemon.isPresent(),
+                daemon.map(Holder::pid),
+                daemon.map(Holder::since),
+                daemon.map(Holder::person),
+                clusters);
+    }
+
+    /// Warns that a cluster's files in the state directory cannot be read.
+    public static void warnUnreadable(ProgressListener progress, String cluster, Exception cause) {
+        var error = Errors.explain(cause);
+        progress.note(
+                "warning: %s: %s"
+                        .formatted(cluster, Text.printable(error.problem().replace("\n", "; "))));
+        error.remedy().lines().forEach(line -> progress.note("next:  " + line));
     }
 }

@@ -4,10 +4,11 @@ import dev.quorate.cli.command.CommandGroup;
 
 import picocli.CommandLine.Command;
 
+/// Groups the `daemon` commands.
 @Command(
         name = "daemon",
-        description = "Watch over all clusters, and heal unasked what is safe to heal.",
-        footerHeading = "%nExample:%n",
-        footer = "  quorate daemon run",
+        description = "Run monitoring, automatic repair and scheduled backups",
+        footerHeading = "%nExamples:%n",
+        footer = {"  quorate daemon run", "  quorate daemon status"},
         mixinStandardHelpOptions = true)
 public final class DaemonCommand extends CommandGroup {}

@@ -22,26 +22,34 @@ import picocli.CommandLine.Option;
 import java.io.IOException;
 import java.time.Duration;
 
+/// Implements `daemon run`.
 @Command(
         name = "run",
         description = {
-            "Watch over all clusters of this home, in the foreground, until it is told to stop.",
-            "Members go on without it. A second one on the same home stands by and takes over.",
-            "It serves its metrics, /healthz and /readyz over HTTP.",
-            "It needs an identity only to hold drills of encrypted backups."
+            "Run the daemon in the foreground",
+            "The daemon monitors and repairs all clusters in the state directory, archives their"
+                + " changes, runs scheduled jobs and renews certificates. Clusters keep running"
+                + " when it stops. A second daemon on the same state directory stands by and takes"
+                + " over if the first one fails.",
+            "It serves /metrics, /healthz and /readyz over HTTP, without TLS or authentication.",
+            "--identity is needed only for drills of encrypted backups."
         },
-        footer = "  quorate daemon run")
+        footer = {
+            "  quorate daemon run",
+            "  quorate daemon run --listen 192.0.2.10:7380 --log-format json"
+        })
 public final class DaemonRunCommand extends BaseCommand {
-    /// Longer than the longest step.
-    private static final Duration STOP_PATIENCE = Duration.ofSeconds(50);
+    /// Longer than the slowest reconcile step.
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(50);
 
     @Option(
             names = "--listen",
             paramLabel = "ADDRESS:PORT|off",
             converter = ListenOption.class,
             description = {
-                "Where /metrics, /healthz and /readyz are served, to whoever reaches it; or off.",
-                "Default: 127.0.0.1:7380, and it watches without when that is taken."
+                "Address for /metrics, /healthz and /readyz, or off (default: 127.0.0.1:7380)",
+                "If the default port is in use, the daemon runs without metrics until the port is"
+                        + " free."
             })
     private @Nullable ListenAddress listen;
 
@@ -49,7 +57,7 @@ public final class DaemonRunCommand extends BaseCommand {
             names = "--log-format",
             paramLabel = "text|json",
             defaultValue = "text",
-            description = "How the log on standard error is written. Default: ${DEFAULT-VALUE}")
+            description = "Format of the log on standard error (default: ${DEFAULT-VALUE})")
     private LogFormat logFormat = LogFormat.TEXT;
 
     @Mixin private IdentityOption identity;
@@ -74,24 +82,24 @@ public final class DaemonRunCommand extends BaseCommand {
         try {
             daemon.run();
         } finally {
-            forget(hook);
+            removeHook(hook);
         }
         return ExitCode.DONE;
     }
 
-    /// What ended by itself ends with its own exit code.
-    private static void forget(Thread hook) {
+    /// Removes the hook, so that a daemon that fails keeps its own exit code.
+    private static void removeHook(Thread hook) {
         try {
             Runtime.getRuntime().removeShutdownHook(hook);
         } catch (IllegalStateException stoppedBySignal) {
-            // The hook itself ends the process.
+            // The JVM is already shutting down, and the hook will end the process.
         }
     }
 
-    /// An orderly end is no failure, whatever signal asked for it.
+    /// Exits with code 0 after a clean shutdown, regardless of the signal.
     private static void stop(Daemon daemon) {
         try {
-            if (daemon.stop(STOP_PATIENCE)) {
+            if (daemon.stop(STOP_TIMEOUT)) {
                 Runtime.getRuntime().halt(ExitCode.DONE);
             }
         } catch (InterruptedException told) {

@@ -1,10 +1,15 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.Text;
+import dev.quorate.app.status.ClusterStatus;
+import dev.quorate.app.status.MemberStatus.State;
 import dev.quorate.app.status.StatusService;
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.command.MemberTable;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.DurationOption;
 import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
 
 import org.jspecify.annotations.Nullable;
@@ -17,48 +22,66 @@ import picocli.CommandLine.Parameters;
 import java.io.IOException;
 import java.time.Duration;
 
+/// Implements `cluster status`.
 @Command(
         name = "status",
         description = {
-            "Show a cluster as it is now: health, quorum, members.",
-            "Works without a quorum. Exit code 0 healthy, 3 degraded, 4 no quorum or an objective"
-                    + " missed, 10 nobody answers."
+            "Show the health, quorum, backups and members of a cluster",
+            "Works without quorum and does not contact the backup store. Use -o wide for IDs, Raft"
+                    + " indexes and the certificate expiry.",
+            "The exit code follows the verdict: 0 HEALTHY, 3 DEGRADED, 4 CRITICAL (quorum is lost,"
+                    + " or the RPO or RTO objective is missed), 10 UNKNOWN (no member responds)."
+                    + " Warnings do not change it. Set NO_COLOR to disable color."
         },
-        footer = "  quorate cluster status -c dev -o json")
+        footer = {
+            "  quorate cluster status prod",
+            "  quorate cluster status prod -o json",
+            "  quorate cluster status prod --deadline 10s"
+        })
 public final class ClusterStatusCommand extends BaseCommand {
-    @Parameters(paramLabel = "NAME", arity = "0..1", description = "The cluster, as with -c.")
+    @Parameters(paramLabel = "NAME", arity = "0..1", description = "Cluster name (same as -c)")
     private @Nullable String name;
 
     @Option(
             names = "--deadline",
             paramLabel = "DURATION",
             converter = DurationOption.class,
-            description = "How long one member may take to answer (default: 1500ms).")
-    private Duration deadline = Duration.ofMillis(1500);
+            description = "Time that each member has to respond (default: 1500ms)")
+    private Duration deadline = StatusService.PROBE_TIMEOUT;
 
     @Mixin private ClusterOption option;
     @Mixin private OutputOptions output;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        var status = new StatusService(app()).status(option.or(name).name, deadline);
+        terminal().print(status, output.format, this::printText);
+        return ExitCode.of(status.health());
+    }
+
+    /// Returns whether a longer deadline could help. It cannot if too few members are running.
+    private static boolean deadlineMayBeTooShort(ClusterStatus status) {
+        var late =
+                status.members().stream()
+                        .filter(member ->
+                                member.state() == State.SLOW
+                                        || member.state() == State.UNRESPONSIVE)
+                        .count();
+        return late > 0 && status.quorum().healthy() + late >= status.quorum().need();
+    }
+
+    private void printText(ClusterStatus status) {
         var terminal = terminal();
-        try (var cluster = app().open(option.or(name).name)) {
-            var status = StatusService.of(cluster, deadline);
-            if (output.format.document()) {
-                terminal.data(status.document(), output.format);
-            } else {
-                status.headline(cluster.spec().version().toString()).forEach(terminal::data);
-                terminal.data("");
-                terminal.data(status.table(output.format == Format.WIDE));
-                status.troubles().forEach(terminal::note);
-                if (status.late()) {
-                    terminal.note(
-                            "UNRESPONSIVE, SLOW: no read through the quorum within %dms; for a busy machine there is --deadline 10s"
-                                    .formatted(deadline.toMillis()));
-                }
-                status.next().ifPresent(next -> terminal.note("next:  " + next));
-            }
-            return status.exitCode();
+        new StatusView(status, output.format == Format.WIDE, StatusView.useColor(environment()))
+                .lines()
+                .forEach(terminal::data);
+        terminal.data("");
+        MemberTable.print(terminal, status.members(), output.format);
+        if (deadlineMayBeTooShort(status)) {
+            terminal.note(
+                    "note:  members had %s to serve a linearizable read; on a busy machine, try --deadline 10s"
+                            .formatted(Text.duration(deadline)));
         }
+        status.next().ifPresent(next -> terminal.note("\nNext: " + next.replace("\n", "\n      ")));
     }
 }

@@ -1,204 +1,256 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Text;
-import dev.quorate.app.status.Health;
-import dev.quorate.app.status.MemberStatus;
+import dev.quorate.app.status.ClusterStatus;
+import dev.quorate.app.status.Condition;
+import dev.quorate.app.status.DaemonDecision;
 import dev.quorate.app.status.RecoveryStatus;
-import dev.quorate.app.status.RemediationStatus;
-import dev.quorate.cli.output.Document;
-import dev.quorate.cli.output.ExitCode;
-import dev.quorate.cli.output.Table;
-import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.MemberView.State;
-import dev.quorate.manager.observe.Membership;
-import dev.quorate.manager.state.LockManager.Holder;
+import dev.quorate.backup.schedule.JobType;
+import dev.quorate.backup.status.ArchiverHeartbeat;
+import dev.quorate.cli.command.Environment;
 
-import org.jspecify.annotations.Nullable;
-
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
+import java.util.stream.Collectors;
 
-/// What a view of a cluster says to a person, and to a program.
+/// Formats the summary that `cluster status` prints above the member table.
 ///
-/// @param wanted how many voters the specification names
-/// @param lineage that backups taken now carry; empty while the cluster has no id
-/// @param operation who holds the cluster now
-/// @param earliestExpiry of a certificate on disk, RFC 3339; empty when there is none
-/// @param halfDone how to go on with a creation, restore or destruction that ended early
-/// @param advice what a person has to do, where no step of ours helps
-public record StatusView(
-        String name,
-        ClusterView view,
-        int wanted,
-        String lineage,
-        Optional<Holder> operation,
-        String earliestExpiry,
-        RecoveryStatus protection,
-        RemediationStatus automation,
-        Optional<String> halfDone,
-        Optional<String> advice) {
+/// @param wide whether to add the cluster ID and the certificate expiry
+/// @param color whether to color the verdict with ANSI escape codes
+record StatusView(ClusterStatus status, boolean wide, boolean color) {
+    private static final int LABEL_WIDTH = 11;
 
-    Health health() {
-        return Health.of(view, wanted);
+    /// Returns whether output may be colored. See https://no-color.org.
+    static boolean useColor(Environment environment) {
+        var variables = environment.variables();
+        return environment.terminal()
+                && variables.getOrDefault("NO_COLOR", "").isEmpty()
+                && !"dumb".equals(variables.get("TERM"));
     }
 
-    private String clusterId() {
-        return view.membership().map(list -> "%016x".formatted(list.clusterId())).orElse("");
-    }
-
-    public List<MemberStatus> rows() {
-        return MemberStatus.of(view, automation.stopped());
-    }
-
-    public Table table(boolean wide) {
-        return wide ? MemberTable.wide(rows()) : MemberTable.of(rows(), view);
-    }
-
-    /// Why members are not well, as far as that is known.
-    public List<String> troubles() {
-        return rows().stream()
-                .flatMap(row ->
-                        row
-                                .trouble()
-                                .map(why -> "note:  %s: %s".formatted(row.label(), why))
-                                .stream())
-                .flatMap(note -> Text.wrapped(Text.printable(note), "       ").stream())
-                .toList();
-    }
-
-    Document document() {
-        var quorum = view.quorum();
-        return new Document()
-                .with("name", name)
-                .with("reachable", health() != Health.UNKNOWN)
-                .with("clusterId", clusterId())
-                .with("lineage", nullIfEmpty(lineage))
-                .with("health", health().name())
-                .with(
-                        "quorum",
-                        new Document()
-                                .with("voters", quorum.voters())
-                                .with("healthy", quorum.healthy())
-                                .with("need", quorum.need())
-                                .with("tolerate", quorum.tolerate()))
-                .with(
-                        "leader",
-                        view.leader().map(leader -> leader.member().id().toString()).orElse(null))
-                .with("revision", view.revision())
-                .with("confirmed", view.membership().map(Membership::confirmed).orElse(false))
-                .with("members", rows().stream().map(MemberStatus::document).toList())
-                .with("protection", protection.document())
-                .with("certs", new Document().with("earliestExpiry", nullIfEmpty(earliestExpiry)))
-                .with("operation", operation.<Object>map(StatusView::document).orElse(null))
-                .with("automation", automation.document(view.at()))
-                .with("next", next().orElse(null));
-    }
-
-    private static Object document(Holder holder) {
-        return new Document()
-                .with("what", holder.what())
-                .with("person", holder.person())
-                .with("since", holder.since().toString())
-                .with("pid", holder.pid())
-                .fields();
-    }
-
-    private static @Nullable String nullIfEmpty(String text) {
-        return text.isEmpty() ? null : text;
-    }
-
-    List<String> headline(String version) {
+    List<String> lines() {
+        var recovery = status.protection();
         var lines = new ArrayList<String>();
-        lines.add(
-                "Cluster  %s   id %s   etcd %s   TLS on"
+        add(
+                lines,
+                "Cluster",
+                "%s (etcd %s, %s%s)"
                         .formatted(
-                                name, clusterId().isEmpty() ? "not known" : clusterId(), version));
-        lines.add("Health   %s%s".formatted(health(), because()));
-        lines.add(
-                "Quorum   %s   leader %s"
-                        .formatted(
-                                view.quorum(),
-                                view.leader()
-                                        .map(leader -> leader.member().label())
-                                        .orElse("none")));
-        var alarms = Health.alarms(view);
-        lines.add(
-                "Data     revision %d%s"
-                        .formatted(
-                                view.revision(),
-                                alarms.isEmpty() ? "" : "   alarms " + String.join(",", alarms)));
-        lines.addAll(protection.lines());
-        lines.add(
-                "Certs    earliest expiry %s"
-                        .formatted(earliestExpiry.isEmpty() ? "not known" : earliestExpiry));
-        operation.ifPresent(holder ->
-                lines.add(
-                        "Busy     %s by %s since %s"
-                                .formatted(
-                                        holder.what(),
-                                        holder.person(),
-                                        Text.time(holder.since()))));
-        lines.addAll(automation.lines(view.at()));
-        if (view.membership().map(list -> !list.confirmed()).orElse(false)) {
-            lines.add(
-                    "View     a member's own (serializable): no read through the quorum succeeded");
+                                status.name(),
+                                status.spec().version(),
+                                status.mode(),
+                                wide && !status.clusterId().isEmpty()
+                                        ? ", ID " + status.clusterId()
+                                        : ""));
+        add(lines, "Status", verdict());
+        if (color) {
+            // Added after wrapping, because escape codes take no space on the screen.
+            lines.set(
+                    1,
+                    lines.get(1)
+                            .replaceFirst(
+                                    status.health().name(),
+                                    "\033[1;%dm$0\033[0m".formatted(ansiColor())));
+        }
+        add(lines, "Quorum", quorum());
+        add(lines, "Database", database());
+        add(lines, "Backups", backups(status.backup(), recovery));
+        add(lines, "Recovery", recovery(recovery));
+        archiving(recovery).ifPresent(text -> add(lines, "Archiving", text));
+        if (wide) {
+            add(
+                    lines,
+                    "Certs",
+                    "earliest expiry " + status.certs().earliestExpiry().orElse("unknown"));
+        }
+        status.operation()
+                .ifPresent(operation ->
+                        add(
+                                lines,
+                                "Operation",
+                                "%s, started by %s at %s"
+                                        .formatted(
+                                                operation.command(),
+                                                operation.user(),
+                                                Text.time(operation.since()))));
+        status.automation()
+                .daemonPid()
+                .ifPresent(pid ->
+                        add(lines, "Daemon", "running (pid %d)%s".formatted(pid, decisions())));
+        for (var condition : status.conditions()) {
+            if (!condition.affectsHealth()) {
+                add(
+                        lines,
+                        condition.severity() == Condition.Severity.WARNING ? "Warning" : "Note",
+                        condition.message());
+            }
         }
         return lines;
     }
 
-    private String because() {
-        var bad =
-                rows().stream()
-                        .filter(row -> row.state() != State.HEALTHY)
-                        .map(row -> "%s %s".formatted(row.label(), row.word()))
+    private static void add(List<String> lines, String label, String text) {
+        lines.addAll(
+                Text.wrapped(
+                        label + " ".repeat(LABEL_WIDTH - label.length()) + Text.printable(text),
+                        " ".repeat(LABEL_WIDTH)));
+    }
+
+    private String verdict() {
+        var causes =
+                status.conditions().stream()
+                        .filter(Condition::affectsHealth)
+                        .map(Condition::message)
                         .toList();
-        var all = new ArrayList<>(bad);
-        if (view.membership().isPresent() && view.voters().size() < wanted) {
-            all.add("%d of %d voters are there".formatted(view.voters().size(), wanted));
-        }
-        return all.isEmpty() ? "" : ": " + String.join(", ", all);
+        return status.health() + (causes.isEmpty() ? "" : ": " + String.join("; ", causes));
     }
 
-    /// A cluster whose history is not as safe as it should be is as bad as one without a quorum.
-    /// One that serves what was never proven is not well.
-    public int exitCode() {
-        if (health() != Health.UNKNOWN && protection.objectiveMissed()) {
-            return ExitCode.CRITICAL;
-        }
-        return health() == Health.HEALTHY && halfDone.isPresent()
-                ? ExitCode.WARNINGS
-                : health().exitCode();
+    private int ansiColor() {
+        return switch (status.health()) {
+            case HEALTHY -> 32;
+            case DEGRADED -> 33;
+            case CRITICAL, UNKNOWN -> 31;
+        };
     }
 
-    /// Whether a member may only have taken longer than it was given.
-    boolean late() {
-        return rows().stream()
-                .map(MemberStatus::word)
-                .anyMatch(Set.of("UNRESPONSIVE", "SLOW")::contains);
+    private String quorum() {
+        if (status.clusterId().isEmpty()) {
+            return "unknown";
+        }
+        var quorum = status.quorum();
+        var leader =
+                status.members().stream()
+                        .filter(member -> status.leader().filter(member.id()::equals).isPresent())
+                        .findFirst()
+                        .map(member -> "leader " + member.label())
+                        .orElse("no leader");
+        return "%d/%d healthy, %d required, %s%s"
+                .formatted(
+                        quorum.healthy(),
+                        quorum.voters(),
+                        quorum.need(),
+                        leader,
+                        status.confirmed() ? "" : " (the member list may be stale)");
     }
 
-    /// What to type next, when something is wrong.
-    Optional<String> next() {
-        if (halfDone.isPresent()) {
-            // Whoever holds the cluster may be about to do just that.
-            return operation.isPresent() ? Optional.empty() : halfDone;
+    /// Reports the largest database, because etcd enforces the quota per member.
+    private String database() {
+        var quota = status.spec().etcd().quotaBytes();
+        return status.members().stream()
+                .flatMap(member -> member.dbSize().stream())
+                .max(Comparator.naturalOrder())
+                .map(size ->
+                        "%s of %s (%d%%), revision %d"
+                                .formatted(
+                                        Text.size(size),
+                                        Text.size(quota),
+                                        size * 100 / quota,
+                                        status.revision()))
+                .orElse("unknown");
+    }
+
+    static String backups(ClusterStatus.BackupTarget target, RecoveryStatus recovery) {
+        var last =
+                recovery.newest()
+                        .map(backup ->
+                                "last %s (verified: %s)"
+                                        .formatted(recovery.ago(backup.takenAt()), backup.level()))
+                        .orElse("none recorded");
+        return "%s/%s%s; %s%s"
+                .formatted(
+                        target.store(),
+                        recovery.spec().name(),
+                        target.encrypted() ? ", encrypted" : "",
+                        last,
+                        nextRun(recovery, JobType.SNAPSHOT));
+    }
+
+    static String recovery(RecoveryStatus recovery) {
+        var objective =
+                recovery.spec()
+                        .objectives()
+                        .rpo()
+                        .map(rpo -> ", objective " + Text.age(rpo))
+                        .orElse("");
+        var text = "%s (RPO %s%s)".formatted(window(recovery), Text.age(recovery.rpo()), objective);
+        if (recovery.drill().isEmpty() && recovery.spec().drills().isEmpty()) {
+            return text;
         }
-        var lost =
-                rows().stream()
-                        .filter(row -> row.state() == State.LOST || row.state() == State.CORRUPT)
-                        .findFirst();
-        if (health() == Health.HEALTHY) {
-            return protection.next().or(() -> advice);
+        var drill =
+                recovery.drill()
+                        .map(last ->
+                                last.problem().isPresent()
+                                        ? "last drill FAILED " + recovery.ago(last.at())
+                                        : "last drill passed %s in %s"
+                                                .formatted(
+                                                        recovery.ago(last.at()),
+                                                        Text.duration(
+                                                                Duration.ofMillis(
+                                                                        last.tookMillis()))))
+                        .orElse("no drill yet");
+        return text + "; " + drill + nextRun(recovery, JobType.DRILL);
+    }
+
+    private static String window(RecoveryStatus recovery) {
+        if (recovery.window().isEmpty()) {
+            return recovery.newest()
+                    .map(backup -> "snapshot at revision " + backup.revision())
+                    .orElse("no known restore point");
         }
-        if (advice.isPresent()) {
-            return advice;
+        var window = recovery.window().get();
+        // Revisions that retention removed are not gaps.
+        var gaps = window.gaps().stream().filter(gap -> !gap.intended()).count();
+        return "any point from %s to %s%s"
+                .formatted(
+                        Text.time(window.start()),
+                        recovery.ago(recovery.windowEnd().orElseThrow()),
+                        gaps == 0 ? "" : ", " + Text.count(gaps, "gap") + " in the archive");
+    }
+
+    /// Announces the next run only if a daemon is there to start it.
+    private static String nextRun(RecoveryStatus recovery, JobType type) {
+        return recovery.nextRun(type)
+                .filter(_ -> recovery.daemonRunning())
+                .map(next -> ", next in " + Text.age(Duration.between(recovery.now(), next)))
+                .orElse("");
+    }
+
+    /// Describes the archiver, unless it is keeping up or another line already explains its
+    /// absence.
+    static Optional<String> archiving(RecoveryStatus recovery) {
+        if (recovery.spec().backup().archive().isEmpty()) {
+            return Optional.of("disabled");
         }
-        if (health() == Health.DEGRADED && lost.isPresent()) {
-            return Optional.of(
-                    "quorate member replace %s -c %s".formatted(lost.get().name(), name));
+        var failing = recovery.archiveProblem().isPresent();
+        if (!failing && (recovery.archiving() || !recovery.daemonRunning())) {
+            return Optional.empty();
         }
-        return Optional.of("quorate cluster apply -c %s".formatted(name));
+        return Optional.of(
+                (failing ? "FAILING" : "not running")
+                        + recovery.archiver()
+                                .flatMap(ArchiverHeartbeat::currentAsOf)
+                                .map(time ->
+                                        ", %s behind"
+                                                .formatted(
+                                                        Text.age(
+                                                                Duration.between(
+                                                                        time, recovery.now()))))
+                                .orElse("")
+                        + recovery.archivedRevision()
+                                .map(revision -> " (revision " + revision + ")")
+                                .orElse(""));
+    }
+
+    /// Lists the daemon's current actions, waits and refusals. A pause has its own line.
+    private String decisions() {
+        return status.automation().decision().stream()
+                .flatMap(DaemonDecision::all)
+                .filter(decision -> !decision.healthy())
+                .filter(decision -> !decision.code().equals(Optional.of(ErrorCode.PAUSED.name())))
+                .map(decision -> "; %s: %s".formatted(decision.label(), decision.reason()))
+                .collect(Collectors.joining());
     }
 }

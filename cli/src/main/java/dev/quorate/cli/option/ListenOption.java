@@ -5,7 +5,7 @@ import dev.quorate.daemon.ListenAddress;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/// Where the daemon serves its numbers: `ADDRESS:PORT` or `off`.
+/// Parses the value of `--listen`: `ADDRESS:PORT` or `off`.
 public final class ListenOption implements ITypeConverter<ListenAddress> {
     @Override
     public ListenAddress convert(String text) {

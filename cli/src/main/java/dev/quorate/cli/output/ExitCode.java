@@ -1,6 +1,9 @@
 package dev.quorate.cli.output;
 
-/// Exit codes that report a result. The exit codes of failures are in [dev.quorate.Failure].
+import dev.quorate.Failure;
+import dev.quorate.app.status.Health;
+
+/// Exit codes that report a result. The exit codes of failures are in [Failure].
 public final class ExitCode {
     public static final int DONE = 0;
 
@@ -14,4 +17,14 @@ public final class ExitCode {
     public static final int UNREAD = 141;
 
     private ExitCode() {}
+
+    /// Returns the exit code for the verdict on a cluster.
+    public static int of(Health health) {
+        return switch (health) {
+            case HEALTHY -> DONE;
+            case DEGRADED -> WARNINGS;
+            case CRITICAL -> CRITICAL;
+            case UNKNOWN -> Failure.CLUSTER_UNREACHABLE.exitCode();
+        };
+    }
 }

@@ -4,9 +4,9 @@ import dev.quorate.backup.status.ArchiverStatus;
 
 import java.util.Optional;
 
-/// How far the archivers of this process are.
+/// Provides the progress of the archivers in this process.
 public interface ArchiverStatuses {
-    /// Of a cluster that nothing archives here: empty.
+    /// Reports no archiver for any cluster.
     ArchiverStatuses NONE = cluster -> Optional.empty();
 
     Optional<ArchiverStatus> of(String cluster);

@@ -1,7 +1,10 @@
 package dev.quorate.daemon.metrics;
 
 import dev.quorate.OperatorException;
-import dev.quorate.backup.schedule.ScheduleRecords;
+import dev.quorate.app.automation.StoreProbeResult;
+import dev.quorate.app.status.Condition;
+import dev.quorate.app.status.Conditions;
+import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
@@ -23,88 +26,90 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Gathers what is told of one cluster. Its watch tells what it sees; records are read when
-/// somebody asks.
+/// Collects the metrics of one cluster. The reconcile loop pushes probes and decisions, and a
+/// scrape reads the state directory. A scrape contacts no member and no backup store.
 public final class ClusterCollector implements ReconcileListener {
     static final List<String> KINDS = List.of("healthy", "acting", "waiting", "refused");
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterCollector.class);
 
-    /// Certificates live for months, and to read those of many clusters takes a while.
-    private static final Duration CERTIFICATES_EVERY = Duration.ofMinutes(5);
+    /// Certificates are valid for months, and reading those of many clusters is slow.
+    private static final Duration CERTIFICATE_READ_INTERVAL = Duration.ofMinutes(5);
 
-    /// The store is asked once a minute. Where that hangs, nothing is told any more.
-    private static final Duration STORE_SILENCE_MAX = Duration.ofMinutes(3);
+    /// The store is probed once a minute. A probe that hangs reports nothing, so an old result
+    /// counts as unreachable.
+    private static final Duration STORE_PROBE_MAX_AGE = Duration.ofMinutes(3);
 
-    private final FileClusterState home;
+    private final FileClusterState state;
     private final InstantSource clock;
-    private final DurationHistogram looks = new DurationHistogram();
+    private final DurationHistogram probeDurations = new DurationHistogram();
     private final Map<String, Long> decisions = new TreeMap<>();
-    private Optional<ClusterSample.Look> look = Optional.empty();
+    private Optional<ClusterSample.Probe> probe = Optional.empty();
     private Optional<ReconcileStatus> decision = Optional.empty();
     private List<Operation> operations = List.of();
     private List<Usable> certificates = List.of();
-    private long certificatesRead = System.nanoTime() - CERTIFICATES_EVERY.toNanos();
+    private long certificatesRead = System.nanoTime() - CERTIFICATE_READ_INTERVAL.toNanos();
     private Optional<StoreProbeResult> store = Optional.empty();
-    private Instant storeAnswered;
-    private long roundsFailed;
+    private Instant storeProbedAt;
+    private long reconcileErrors;
 
-    ClusterCollector(FileClusterState home, InstantSource clock) {
-        this.home = home;
+    ClusterCollector(FileClusterState state, InstantSource clock) {
+        this.state = state;
         this.clock = clock;
-        this.storeAnswered = clock.instant();
+        this.storeProbedAt = clock.instant();
         KINDS.forEach(kind -> decisions.put(kind, 0L));
     }
 
     @Override
     public void looked(ClusterSpec spec, ClusterView view, Duration took) {
-        looks.add(took);
+        probeDurations.add(took);
         var read = due() ? readCertificates() : certificates();
         synchronized (this) {
-            look = Optional.of(new ClusterSample.Look(spec, view));
+            probe = Optional.of(new ClusterSample.Probe(spec, view));
             certificates = read;
         }
     }
 
-    /// By a clock that never jumps: else it may be due in a year.
+    /// Uses the monotonic clock, so that a wall-clock jump cannot postpone the next read.
     private synchronized boolean due() {
-        return System.nanoTime() - certificatesRead >= CERTIFICATES_EVERY.toNanos();
+        return System.nanoTime() - certificatesRead >= CERTIFICATE_READ_INTERVAL.toNanos();
     }
 
     private synchronized List<Usable> certificates() {
         return certificates;
     }
 
-    /// On the thread of the watch: whoever asks for numbers does not wait for it.
+    /// Runs on the reconcile thread, so that a scrape never waits for it.
     private List<Usable> readCertificates() {
         var now = clock.instant();
         synchronized (this) {
             certificatesRead = System.nanoTime();
         }
         try {
-            return CertificateStatus.of(ClusterPki.open(home.pki()), now).stream()
+            return CertificateStatus.of(ClusterPki.open(state.pki()), now).stream()
                     .filter(Usable.class::isInstance)
                     .map(Usable.class::cast)
                     .toList();
         } catch (OperatorException | IOException unreadable) {
             LOG.atWarn()
-                    .addKeyValue("cluster", home.name())
-                    .log("its certificates cannot be read: {}", unreadable.getMessage());
+                    .addKeyValue("cluster", state.name())
+                    .log("cannot read certificates: {}", unreadable.getMessage());
             return List.of();
         }
     }
 
     @Override
-    public synchronized void decided(ReconcileStatus note) {
-        if (decision.filter(note::says).isEmpty()) {
-            decisions.merge(note.kind(), 1L, Long::sum);
+    public synchronized void decided(ReconcileStatus status) {
+        if (decision.filter(status::says).isEmpty()) {
+            decisions.merge(status.kind(), 1L, Long::sum);
         }
-        decision = Optional.of(note);
+        decision = Optional.of(status);
     }
 
     @Override
@@ -112,60 +117,77 @@ public final class ClusterCollector implements ReconcileListener {
         operations = List.copyOf(journal);
     }
 
-    /// Something kept a round from being done.
+    /// Counts a failed reconcile pass.
     public synchronized void failed() {
-        roundsFailed++;
+        reconcileErrors++;
     }
 
-    /// The cluster's store was asked.
-    public synchronized void asked(StoreProbeResult answer) {
-        store = Optional.of(answer);
-        storeAnswered = clock.instant();
+    /// Records the result of a backup store probe.
+    public synchronized void storeProbed(StoreProbeResult result) {
+        store = Optional.of(result);
+        storeProbedAt = clock.instant();
     }
 
-    synchronized boolean looked() {
-        return look.isPresent() || decision.isPresent();
+    synchronized boolean probed() {
+        return probe.isPresent() || decision.isPresent();
     }
 
-    ClusterSample sight(Optional<ArchiverStatus> archive) {
-        Optional<LatestBackup> backup = read(() -> LatestBackup.read(home), Optional.empty());
-        var kept = kept();
+    ClusterSample sample(Optional<ArchiverStatus> archive) {
+        Optional<LatestBackup> backup = read(() -> LatestBackup.read(state), Optional.empty());
+        var stored = stored();
+        var conditions =
+                stored.recovery()
+                        .flatMap(recovery -> read(() -> conditions(recovery), Optional.empty()));
         synchronized (this) {
             return new ClusterSample(
-                    home.name(),
-                    look,
-                    looks.counts(),
+                    state.name(),
+                    probe,
+                    probeDurations.counts(),
                     decision,
                     new TreeMap<>(decisions),
-                    roundsFailed,
+                    reconcileErrors,
                     operations,
                     certificates,
                     backup,
                     archive,
-                    kept);
+                    stored,
+                    conditions);
         }
     }
 
-    private ClusterSample.Kept kept() {
-        var seen = spec();
-        return new ClusterSample.Kept(
-                clock.instant(),
-                read(() -> RepositorySummary.read(home), Optional.empty()),
-                seen.isEmpty()
-                        ? List.of()
-                        : read(() -> new ScheduleRecords(home).schedules(seen.get()), List.of()),
-                read(() -> LatestDrill.read(home), Optional.empty()),
-                read(() -> Optional.of(home.orders()), Optional.empty()),
+    private Optional<List<Condition>> conditions(RecoveryStatus recovery) throws IOException {
+        var expiry = certificates().stream().map(Usable::notAfter).min(Comparator.naturalOrder());
+        var view = lastProbe().orElseThrow().view();
+        return Optional.of(Conditions.of(state, view, recovery, expiry));
+    }
+
+    private ClusterSample.Stored stored() {
+        var now = clock.instant();
+        Optional<RecoveryStatus> recovery =
+                lastProbe()
+                        .flatMap(probe ->
+                                read(
+                                        () ->
+                                                Optional.of(
+                                                        RecoveryStatus.of(
+                                                                state, probe.spec(), true, now)),
+                                        Optional.empty()));
+        return new ClusterSample.Stored(
+                now,
+                recovery,
+                read(() -> RepositorySummary.read(state), Optional.empty()),
+                read(() -> LatestDrill.read(state), Optional.empty()),
+                read(() -> Optional.of(state.orders()), Optional.empty()),
                 store());
     }
 
-    private synchronized Optional<ClusterSpec> spec() {
-        return look.map(ClusterSample.Look::spec);
+    private synchronized Optional<ClusterSample.Probe> lastProbe() {
+        return probe;
     }
 
     private synchronized Optional<StoreProbeResult> store() {
-        return clock.instant().isAfter(storeAnswered.plus(STORE_SILENCE_MAX))
-                ? Optional.of(StoreProbeResult.NONE)
+        return clock.instant().isAfter(storeProbedAt.plus(STORE_PROBE_MAX_AGE))
+                ? Optional.of(StoreProbeResult.UNREACHABLE)
                 : store;
     }
 
@@ -173,7 +195,7 @@ public final class ClusterCollector implements ReconcileListener {
         T read() throws IOException;
     }
 
-    /// What cannot be read is not known.
+    /// Treats an unreadable file as an unknown value.
     private static <T> T read(Reading<T> reading, T otherwise) {
         try {
             return reading.read();

@@ -2,7 +2,9 @@ package dev.quorate.daemon.metrics;
 
 import static dev.quorate.daemon.metrics.MetricFamily.point;
 
-import dev.quorate.daemon.metrics.ClusterSample.Look;
+import dev.quorate.app.status.Condition;
+import dev.quorate.app.status.Health;
+import dev.quorate.daemon.metrics.ClusterSample.Probe;
 import dev.quorate.daemon.metrics.MetricFamily.Buckets;
 import dev.quorate.daemon.metrics.MetricFamily.Point;
 import dev.quorate.daemon.metrics.MetricFamily.Type;
@@ -22,7 +24,7 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
-/// What is told of each cluster as its watch sees it: health, members, decisions.
+/// Defines the metrics for health, members and the daemon's decisions.
 final class ClusterMetrics {
     private static final List<String> CLUSTER = List.of("cluster");
     private static final List<String> MEMBER = List.of("cluster", "member");
@@ -30,155 +32,171 @@ final class ClusterMetrics {
 
     static final List<MetricFamily<ClusterSample>> ALL =
             List.of(
+                    new MetricFamily<>(
+                            "quorate_cluster_health",
+                            Type.GAUGE,
+                            List.of("cluster", "health"),
+                            "1 for the verdict of `cluster status` (`healthy`, `degraded`,"
+                                    + " `critical`, `unknown`), 0 for the others",
+                            ClusterMetrics::health),
+                    new MetricFamily<>(
+                            "quorate_cluster_condition",
+                            Type.GAUGE,
+                            List.of("cluster", "type", "severity"),
+                            "1 if the cluster has a condition of this type, otherwise 0",
+                            ClusterMetrics::conditions),
                     gauge(
                             "quorate_cluster_up",
-                            "1 while at least one member answers",
-                            look ->
-                                    look.view().hosts().stream()
+                            "1 if at least one member responds",
+                            probe ->
+                                    probe.view().hosts().stream()
                                                     .anyMatch(at -> at.answered().isPresent())
                                             ? 1
                                             : 0),
                     gauge(
                             "quorate_cluster_has_quorum",
-                            "1 while enough voters serve reads through the quorum",
-                            look -> look.view().quorum().held() ? 1 : 0),
+                            "1 if a majority of voters serve linearizable reads",
+                            probe -> probe.view().quorum().held() ? 1 : 0),
                     gauge(
                             "quorate_cluster_has_leader",
-                            "1 while the healthy voters agree on a leader",
-                            look -> look.view().leader().isPresent() ? 1 : 0),
+                            "1 if the healthy voters agree on a leader",
+                            probe -> probe.view().leader().isPresent() ? 1 : 0),
                     gauge(
                             "quorate_cluster_failure_tolerance",
-                            "how many healthy voters may still fail; negative when the quorum is"
-                                    + " lost",
-                            look -> look.view().quorum().tolerate()),
+                            "Number of voters that can fail without loss of quorum; negative if"
+                                    + " quorum is lost",
+                            probe -> probe.view().quorum().tolerate()),
                     gauge(
-                            "quorate_cluster_members_wanted",
-                            "voters that the specification asks for",
-                            look -> look.spec().members()),
+                            "quorate_cluster_members_desired",
+                            "Number of voters in the spec",
+                            probe -> probe.spec().members()),
                     new MetricFamily<>(
                             "quorate_cluster_members",
                             Type.GAUGE,
                             List.of("cluster", "role", "state"),
-                            "members by role (`voter`, `learner`) and state (`healthy`, `learning`,"
-                                    + " `unresponsive`, `unstarted`, `crashed`, `corrupt`, `lost`,"
-                                    + " `unknown`); what there is none of has no series",
+                            "Number of members by role (`voter`, `learner`) and state (`healthy`,"
+                                + " `learning`, `unresponsive`, `unstarted`, `crashed`, `corrupt`,"
+                                + " `lost`, `unknown`); zero counts are omitted",
                             ClusterMetrics::members),
                     gauge(
                             "quorate_cluster_revision",
-                            "the highest revision that a member reports; 0 when none answers",
-                            look -> look.view().revision()),
+                            "Highest revision reported by any member; 0 if none responds",
+                            probe -> probe.view().revision()),
                     gauge(
                             "quorate_cluster_db_quota_bytes",
-                            "how large a member's database may grow before etcd refuses writes",
-                            look -> look.spec().etcd().quotaBytes()),
+                            "Database size at which etcd rejects writes",
+                            probe -> probe.spec().etcd().quotaBytes()),
                     gauge(
-                            "quorate_cluster_look_timestamp_seconds",
-                            "when the last look at the cluster was complete",
-                            look -> seconds(look.view().at())),
+                            "quorate_cluster_probe_timestamp_seconds",
+                            "Time of the last completed probe",
+                            probe -> seconds(probe.view().at())),
                     new MetricFamily<>(
-                            "quorate_cluster_look_duration_seconds",
+                            "quorate_cluster_probe_duration_seconds",
                             Type.HISTOGRAM,
                             CLUSTER,
-                            "how long a look at all hosts and members took",
-                            sight -> Stream.of(new Buckets(of(sight), sight.looks()))),
+                            "Time taken to probe all hosts and members",
+                            sample -> Stream.of(new Buckets(of(sample), sample.probeDurations()))),
                     new MetricFamily<>(
-                            "quorate_cluster_rounds_failed_total",
+                            "quorate_reconcile_errors_total",
                             Type.COUNTER,
                             CLUSTER,
-                            "rounds of the watch that something kept from being done",
-                            sight ->
+                            "Reconcile passes that failed",
+                            sample ->
                                     Stream.of(
-                                            point((double) sight.roundsFailed(), sight.cluster()))),
+                                            point(
+                                                    (double) sample.reconcileErrors(),
+                                                    sample.cluster()))),
                     member(
                             "quorate_member_healthy",
-                            "1 while the member serves reads through the quorum",
-                            (_, seen) -> Stream.of(seen.healthy() ? 1.0 : 0.0)),
+                            "1 if the member serves linearizable reads",
+                            (_, member) -> Stream.of(member.healthy() ? 1.0 : 0.0)),
                     member(
                             "quorate_member_raft_lag_entries",
-                            "entries that the member has applied less than the voter that is ahead",
-                            (look, seen) ->
-                                    said(
-                                            seen,
+                            "Applied Raft entries by which the member trails the most advanced"
+                                    + " voter",
+                            (probe, member) ->
+                                    reported(
+                                            member,
                                             answer ->
                                                     Math.max(
                                                             0,
-                                                            look.view().appliedIndexMax()
+                                                            probe.view().appliedIndexMax()
                                                                     - answer.appliedIndex()))),
                     member(
                             "quorate_member_db_size_bytes",
-                            "size of the member's database file",
-                            (_, seen) -> said(seen, Answered::dbSize)),
+                            "Size of the member's database file",
+                            (_, member) -> reported(member, Answered::dbSize)),
                     member(
                             "quorate_member_db_size_in_use_bytes",
-                            "what of that file is in use; the rest is free after a compaction",
-                            (_, seen) -> said(seen, Answered::dbSizeInUse)),
+                            "Part of the database file that is in use; defragmentation reclaims the"
+                                    + " rest",
+                            (_, member) -> reported(member, Answered::dbSizeInUse)),
                     new MetricFamily<>(
                             "quorate_member_alarm",
                             Type.GAUGE,
                             List.of("cluster", "member", "alarm"),
-                            "1 for each alarm of etcd that is raised: `NOSPACE`, `CORRUPT`;"
-                                    + " `member` is `all` where etcd names none",
+                            "1 for each active etcd alarm (`NOSPACE`, `CORRUPT`); `member` is `all`"
+                                    + " if the alarm names no member",
                             ClusterMetrics::alarms),
                     new MetricFamily<>(
-                            "quorate_decision",
+                            "quorate_reconcile_decision",
                             Type.GAUGE,
                             List.of("cluster", "kind"),
-                            "1 for what the daemon does now, 0 for the others: `healthy`, `acting`,"
-                                    + " `waiting`, `refused`",
-                            sight ->
-                                    note(
-                                            sight,
-                                            said ->
+                            "1 for the daemon's current decision (`healthy`, `acting`, `waiting`,"
+                                    + " `refused`), 0 for the others",
+                            sample ->
+                                    decision(
+                                            sample,
+                                            status ->
                                                     ClusterCollector.KINDS.stream()
                                                             .map(kind ->
                                                                     point(
                                                                             kind.equals(
-                                                                                    said.kind()),
-                                                                            sight.cluster(),
+                                                                                    status.kind()),
+                                                                            sample.cluster(),
                                                                             kind)))),
                     new MetricFamily<>(
-                            "quorate_decision_timestamp_seconds",
+                            "quorate_reconcile_decision_timestamp_seconds",
                             Type.GAUGE,
                             CLUSTER,
-                            "since when it does that",
-                            sight ->
-                                    note(
-                                            sight,
-                                            said ->
+                            "Time at which the current decision was made",
+                            sample ->
+                                    decision(
+                                            sample,
+                                            status ->
                                                     Stream.of(
                                                             point(
-                                                                    seconds(said.since()),
-                                                                    sight.cluster())))),
+                                                                    seconds(status.since()),
+                                                                    sample.cluster())))),
                     new MetricFamily<>(
-                            "quorate_decisions_total",
+                            "quorate_reconcile_decisions_total",
                             Type.COUNTER,
                             List.of("cluster", "kind"),
-                            "how often this daemon came to each kind of decision",
+                            "Decisions made by this daemon",
                             ClusterMetrics::decisions),
                     gauge(
-                            "quorate_autopilot_enabled",
-                            "1 while the daemon may act unasked, 0 while `cluster pause` keeps it"
-                                    + " from that",
-                            sight -> sight.kept().orders(),
-                            orders -> orders.pause().isEmpty() ? 1 : 0),
+                            "quorate_auto_repair_enabled",
+                            "1 if automatic repair is enabled, 0 after `cluster pause`",
+                            sample -> sample.stored().suspensions(),
+                            suspensions -> suspensions.pause().isEmpty() ? 1 : 0),
                     new MetricFamily<>(
-                            "quorate_autopilot_blocked",
+                            "quorate_auto_repair_blocked",
                             Type.GAUGE,
                             List.of("cluster", "reason"),
-                            "1 for each refusal of the daemon that stands, with its code, such as"
-                                    + " `QUORUM_LOST`, `PAUSED`, `STOPPED`",
-                            sight ->
-                                    note(
-                                            sight,
-                                            said ->
-                                                    said.all()
+                            "1 for each reason why the daemon refuses a repair, such as"
+                                    + " `QUORUM_LOST`, `PAUSED` or `STOPPED`",
+                            sample ->
+                                    decision(
+                                            sample,
+                                            status ->
+                                                    status.all()
                                                             .map(ReconcileStatus::code)
                                                             .filter(code -> !code.isEmpty())
                                                             .distinct()
                                                             .map(code ->
                                                                     point(
                                                                             1,
-                                                                            sight.cluster(),
+                                                                            sample.cluster(),
                                                                             code)))));
 
     private ClusterMetrics() {}
@@ -187,84 +205,112 @@ final class ClusterMetrics {
         return at.toEpochMilli() / MILLISECONDS;
     }
 
-    private static List<String> of(ClusterSample sight) {
-        return List.of(sight.cluster());
+    private static Stream<Point> health(ClusterSample sample) {
+        return sample.conditions().map(Health::of).stream()
+                .flatMap(verdict ->
+                        Stream.of(Health.values())
+                                .map(health ->
+                                        point(
+                                                health == verdict,
+                                                sample.cluster(),
+                                                health.name().toLowerCase(Locale.ROOT))));
+    }
+
+    private static Stream<Point> conditions(ClusterSample sample) {
+        return sample.conditions().stream()
+                .flatMap(conditions ->
+                        Stream.of(Condition.Type.values())
+                                .map(type ->
+                                        point(
+                                                conditions.stream()
+                                                        .anyMatch(condition ->
+                                                                condition.type() == type),
+                                                sample.cluster(),
+                                                type.text(),
+                                                type.severity().text())));
+    }
+
+    private static List<String> of(ClusterSample sample) {
+        return List.of(sample.cluster());
     }
 
     private static MetricFamily<ClusterSample> gauge(
-            String name, String meaning, ToDoubleFunction<Look> value) {
-        return gauge(name, meaning, ClusterSample::look, value);
+            String name, String help, ToDoubleFunction<Probe> value) {
+        return gauge(name, help, ClusterSample::probe, value);
     }
 
-    /// One value of each cluster, where that is known from which it follows.
+    /// Defines a gauge with one series for each cluster for which `part` is known.
     static <P> MetricFamily<ClusterSample> gauge(
             String name,
-            String meaning,
+            String help,
             Function<ClusterSample, Optional<P>> part,
             ToDoubleFunction<P> value) {
         return new MetricFamily<>(
                 name,
                 Type.GAUGE,
                 CLUSTER,
-                meaning,
-                sight ->
-                        part.apply(sight).stream()
-                                .map(known -> point(value.applyAsDouble(known), sight.cluster())));
+                help,
+                sample ->
+                        part.apply(sample).stream()
+                                .map(known -> point(value.applyAsDouble(known), sample.cluster())));
     }
 
     private static MetricFamily<ClusterSample> member(
-            String name, String meaning, BiFunction<Look, MemberView, Stream<Double>> value) {
+            String name, String help, BiFunction<Probe, MemberView, Stream<Double>> value) {
         return new MetricFamily<>(
                 name,
                 Type.GAUGE,
                 MEMBER,
-                meaning,
-                sight -> sight.look().stream().flatMap(look -> ofEach(look, sight, value)));
+                help,
+                sample -> sample.probe().stream().flatMap(probe -> ofEach(probe, sample, value)));
     }
 
     private static Stream<Point> ofEach(
-            Look look, ClusterSample sight, BiFunction<Look, MemberView, Stream<Double>> value) {
-        var view = look.view();
+            Probe probe,
+            ClusterSample sample,
+            BiFunction<Probe, MemberView, Stream<Double>> value) {
+        var view = probe.view();
         return view.members().stream()
-                .flatMap(seen ->
-                        value.apply(look, seen)
-                                .map(number -> point(number, sight.cluster(), label(seen, view))));
+                .flatMap(member ->
+                        value.apply(probe, member)
+                                .map(number ->
+                                        point(number, sample.cluster(), label(member, view))));
     }
 
-    /// Its name, or its id where others are called the same, as those are that were added by hand:
-    /// two series with equal labels would be the end of the whole page.
-    private static String label(MemberView seen, ClusterView view) {
-        var name = seen.member().label();
+    /// Returns the member's name, or its ID if the name is not unique, as with members added
+    /// outside Quorate. Duplicate series would invalidate the whole scrape.
+    private static String label(MemberView member, ClusterView view) {
+        var name = member.member().label();
         var namesakes =
                 view.members().stream().filter(each -> each.member().label().equals(name)).count();
-        return namesakes > 1 ? seen.member().id().toString() : name;
+        return namesakes > 1 ? member.member().id().toString() : name;
     }
 
-    /// Of one that was removed there is only its id.
-    private static String raiser(ClusterView view, MemberId id) {
+    /// Labels the member that raised an alarm. A removed member is known only by its ID.
+    private static String alarmSource(ClusterView view, MemberId id) {
         return id.equals(MemberId.NONE)
                 ? "all"
-                : view.member(id).map(seen -> label(seen, view)).orElseGet(id::toString);
+                : view.member(id).map(member -> label(member, view)).orElseGet(id::toString);
     }
 
-    private static Stream<Double> said(MemberView seen, ToDoubleFunction<Answered> value) {
-        return seen.answered().stream().map(value::applyAsDouble);
+    private static Stream<Double> reported(MemberView member, ToDoubleFunction<Answered> value) {
+        return member.answered().stream().map(value::applyAsDouble);
     }
 
-    private static Stream<Point> members(ClusterSample sight) {
+    private static Stream<Point> members(ClusterSample sample) {
         var counts = new TreeMap<List<String>, Integer>(ClusterMetrics::compare);
-        sight.look()
-                .ifPresent(look ->
-                        look.view()
+        sample.probe()
+                .ifPresent(probe ->
+                        probe.view()
                                 .members()
-                                .forEach(seen ->
+                                .forEach(member ->
                                         counts.merge(
                                                 List.of(
-                                                        sight.cluster(),
-                                                        seen.member().learner()
+                                                        sample.cluster(),
+                                                        member.member().learner()
                                                                 ? "learner"
                                                                 : "voter",
-                                                        seen.state()
+                                                        member.state()
                                                                 .name()
                                                                 .toLowerCase(Locale.ROOT)),
                                                 1,
@@ -277,9 +323,9 @@ final class ClusterMetrics {
         return String.join(" ", one).compareTo(String.join(" ", other));
     }
 
-    private static Stream<Point> alarms(ClusterSample sight) {
-        return sight.look().stream()
-                .map(Look::view)
+    private static Stream<Point> alarms(ClusterSample sample) {
+        return sample.probe().stream()
+                .map(Probe::view)
                 .flatMap(view ->
                         view.alarms().entrySet().stream()
                                 .flatMap(alarm ->
@@ -287,18 +333,18 @@ final class ClusterMetrics {
                                                 .map(id ->
                                                         point(
                                                                 1,
-                                                                sight.cluster(),
-                                                                raiser(view, id),
+                                                                sample.cluster(),
+                                                                alarmSource(view, id),
                                                                 alarm.getKey()))));
     }
 
-    private static Stream<Point> note(
-            ClusterSample sight, Function<ReconcileStatus, Stream<Point>> points) {
-        return sight.decision().stream().flatMap(points);
+    private static Stream<Point> decision(
+            ClusterSample sample, Function<ReconcileStatus, Stream<Point>> points) {
+        return sample.decision().stream().flatMap(points);
     }
 
-    private static Stream<Point> decisions(ClusterSample sight) {
-        return sight.decisions().entrySet().stream()
-                .map(entry -> point(entry.getValue(), sight.cluster(), entry.getKey()));
+    private static Stream<Point> decisions(ClusterSample sample) {
+        return sample.decisions().entrySet().stream()
+                .map(entry -> point(entry.getValue(), sample.cluster(), entry.getKey()));
     }
 }

@@ -1,5 +1,8 @@
 package dev.quorate.daemon.metrics;
 
+import dev.quorate.app.automation.StoreProbeResult;
+import dev.quorate.app.status.Condition;
+import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.LatestBackup;
@@ -17,40 +20,43 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// All that is known of one cluster when somebody asks for numbers.
+/// Everything known about one cluster at the time of a scrape.
 ///
-/// @param look the last one; empty until there was one
-/// @param decision the last one; empty until there was one
-/// @param decisions how often it came to each kind
-/// @param roundsFailed how often something kept a round from being done
-/// @param operations of its journal, oldest first
-/// @param certificates that can be used, as they were a few minutes ago
-/// @param backup the last that this manager took
-/// @param archive empty while this process does not archive it
+/// @param probe the last probe; empty before the first one
+/// @param decisions the number of decisions of each kind
+/// @param reconcileErrors the number of failed reconcile passes
+/// @param operations the journal's operations, oldest first
+/// @param certificates the usable certificates, up to a few minutes old
+/// @param archive empty unless this process archives the cluster
+/// @param conditions empty before the first probe
 record ClusterSample(
         String cluster,
-        Optional<Look> look,
-        DurationHistogram.Counts looks,
+        Optional<Probe> probe,
+        DurationHistogram.Counts probeDurations,
         Optional<ReconcileStatus> decision,
         Map<String, Long> decisions,
-        long roundsFailed,
+        long reconcileErrors,
         List<Operation> operations,
         List<CertificateStatus.Usable> certificates,
         Optional<LatestBackup> backup,
         Optional<ArchiverStatus> archive,
-        Kept kept) {
-    /// What its records tell of its protection.
+        Stored stored,
+        Optional<List<Condition>> conditions) {
+    /// The backup state and suspensions, as read from the state directory.
     ///
-    /// @param at when they were read
-    /// @param orders what persons told the daemon to leave alone
-    /// @param store what it answered when it was last asked
-    record Kept(
+    /// @param recovery empty before the first probe
+    /// @param store the result of the last backup store probe
+    record Stored(
             Instant at,
-            Optional<RepositorySummary> survey,
-            List<Schedule> schedules,
+            Optional<RecoveryStatus> recovery,
+            Optional<RepositorySummary> summary,
             Optional<LatestDrill> drill,
-            Optional<Suspensions> orders,
-            Optional<StoreProbeResult> store) {}
+            Optional<Suspensions> suspensions,
+            Optional<StoreProbeResult> store) {
+        List<Schedule> schedules() {
+            return recovery.map(RecoveryStatus::schedules).orElse(List.of());
+        }
+    }
 
-    record Look(ClusterSpec spec, ClusterView view) {}
+    record Probe(ClusterSpec spec, ClusterView view) {}
 }

@@ -8,7 +8,7 @@ import dev.quorate.daemon.metrics.MetricFamily.Type;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// What is told of the daemon itself.
+/// Defines the metrics of the daemon process.
 final class DaemonMetrics {
     private static final double SECOND_NANOS = 1e9;
 
@@ -18,64 +18,64 @@ final class DaemonMetrics {
                             "quorate_build_info",
                             Type.GAUGE,
                             List.of("version", "java"),
-                            "always 1; which Quorate on which Java",
-                            sight ->
+                            "Always 1; the labels carry the Quorate and Java versions",
+                            sample ->
                                     Stream.of(
                                             point(
                                                     1,
-                                                    sight.version(),
+                                                    sample.version(),
                                                     Runtime.version().toString()))),
                     new MetricFamily<>(
                             "quorate_daemon_leader",
                             Type.GAUGE,
                             List.of(),
-                            "1 while this daemon watches, 0 while it stands by for another on the"
-                                    + " same home",
-                            sight -> Stream.of(point(sight.watching()))),
+                            "1 if this daemon is active, 0 if it is on standby",
+                            sample -> Stream.of(point(sample.active()))),
                     new MetricFamily<>(
                             "quorate_daemon_clusters",
                             Type.GAUGE,
                             List.of(),
-                            "clusters that it watches",
-                            sight -> Stream.of(point(sight.clusters()))),
+                            "Number of clusters that this daemon monitors",
+                            sample -> Stream.of(point(sample.clusters()))),
                     new MetricFamily<>(
-                            "quorate_daemon_turn_timestamp_seconds",
+                            "quorate_daemon_heartbeat_timestamp_seconds",
                             Type.GAUGE,
                             List.of(),
-                            "when its main loop last turned: twice a second",
-                            sight -> Stream.of(point(seconds(sight.turnedAt())))),
+                            "Time of the last iteration of the main loop, which runs twice a"
+                                    + " second",
+                            sample -> Stream.of(point(seconds(sample.heartbeatAt())))),
                     new MetricFamily<>(
                             "process_cpu_seconds_total",
                             Type.COUNTER,
                             List.of(),
-                            "processor time of this process, user and system",
-                            sight ->
+                            "Total user and system CPU time",
+                            sample ->
                                     Stream.of(
                                             point(
-                                                    sight.process().processor().toNanos()
+                                                    sample.process().processor().toNanos()
                                                             / SECOND_NANOS))),
                     new MetricFamily<>(
                             "process_resident_memory_bytes",
                             Type.GAUGE,
                             List.of(),
-                            "memory of this process that is in use",
-                            sight ->
-                                    sight.process().residentBytes().stream()
+                            "Resident memory size",
+                            sample ->
+                                    sample.process().residentBytes().stream()
                                             .mapToObj(MetricFamily::point)),
                     new MetricFamily<>(
                             "process_open_fds",
                             Type.GAUGE,
                             List.of(),
-                            "its open files and connections",
-                            sight ->
-                                    sight.process().openFiles().stream()
+                            "Number of open file descriptors",
+                            sample ->
+                                    sample.process().openFiles().stream()
                                             .mapToObj(MetricFamily::point)),
                     new MetricFamily<>(
                             "process_start_time_seconds",
                             Type.GAUGE,
                             List.of(),
-                            "when it was started",
-                            sight -> Stream.of(point(seconds(sight.process().startedAt())))));
+                            "Start time of the process",
+                            sample -> Stream.of(point(seconds(sample.process().startedAt())))));
 
     private DaemonMetrics() {}
 }

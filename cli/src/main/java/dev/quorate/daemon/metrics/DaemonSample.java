@@ -2,10 +2,9 @@ package dev.quorate.daemon.metrics;
 
 import java.time.Instant;
 
-/// What a daemon knows of itself when somebody asks for numbers.
+/// The state of the daemon at the time of a scrape.
 ///
-/// @param watching whether it watches, or stands by
-/// @param clusters that it watches
-/// @param turnedAt when its main loop last turned
+/// @param active false on standby
+/// @param heartbeatAt the last iteration of the main loop
 record DaemonSample(
-        String version, boolean watching, int clusters, Instant turnedAt, ProcessSample process) {}
+        String version, boolean active, int clusters, Instant heartbeatAt, ProcessSample process) {}

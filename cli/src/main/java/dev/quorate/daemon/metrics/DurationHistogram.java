@@ -2,9 +2,9 @@ package dev.quorate.daemon.metrics;
 
 import java.time.Duration;
 
-/// How long something took, over and over: counted in buckets.
+/// A histogram of durations with fixed buckets.
 final class DurationHistogram {
-    /// Upper bounds in seconds. The last bucket holds what took longer than all of them.
+    /// Upper bounds in seconds.
     private static final double[] BOUNDS = {
         0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, Double.POSITIVE_INFINITY
     };
@@ -14,7 +14,9 @@ final class DurationHistogram {
     private final long[] counts = new long[BOUNDS.length];
     private double sum;
 
-    /// @param perBucket not cumulative, in the order of the bounds
+    /// A copy of the histogram.
+    ///
+    /// @param perBucket the count of each bucket, not cumulative
     record Counts(double[] bounds, long[] perBucket, double sum) {}
 
     synchronized void add(Duration took) {

@@ -25,17 +25,18 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// Families as the Prometheus client wants them. What has no value now is left out.
+/// Converts metric families to the Prometheus client's snapshots. Metrics without a value are
+/// omitted.
 final class Exposition {
     private static final String TOTAL = "_total";
     private static final String INFO = "_info";
 
     private Exposition() {}
 
-    /// One metric of each family, with the points of everything it is read from.
-    static <T> Stream<MetricSnapshot> of(List<MetricFamily<T>> families, List<T> sights) {
+    /// Returns one metric per family, with the data points of all samples.
+    static <T> Stream<MetricSnapshot> of(List<MetricFamily<T>> families, List<T> samples) {
         return families.stream()
-                .map(family -> snapshot(family, sights.stream().flatMap(family.points()).toList()))
+                .map(family -> snapshot(family, samples.stream().flatMap(family.points()).toList()))
                 .filter(metric -> !metric.getDataPoints().isEmpty());
     }
 
@@ -103,7 +104,7 @@ final class Exposition {
     private static MetricMetadata metadata(MetricFamily<?> family, String suffix) {
         var name = family.name();
         return new MetricMetadata(
-                name.substring(0, name.length() - suffix.length()), family.meaning());
+                name.substring(0, name.length() - suffix.length()), family.help());
     }
 
     private static <P extends Point, D> List<D> points(

@@ -4,19 +4,19 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// One metric: what it is called, what it means, and how it follows from what is known.
+/// The definition of one metric.
 ///
-/// @param name in full, as it is scraped
-/// @param meaning its line in the reference and its help text
-/// @param labels in the order of the values of its points
-/// @param <T> what it is read from
+/// @param name the full name, including any suffix
+/// @param help the help text, which the reference page repeats
+/// @param labels the label names, in the order of each point's label values
+/// @param <T> the sample from which the points are computed
 record MetricFamily<T>(
         String name,
         Type type,
         List<String> labels,
-        String meaning,
+        String help,
         Function<T, Stream<Point>> points) {
-    /// Prometheus' types, as far as they are used here.
+    /// The Prometheus metric types in use.
     enum Type {
         GAUGE,
         COUNTER,
@@ -24,14 +24,14 @@ record MetricFamily<T>(
         SUMMARY
     }
 
-    /// One value of a metric.
+    /// One series of a metric.
     sealed interface Point {
         List<String> labels();
     }
 
     record Single(List<String> labels, double value) implements Point {}
 
-    /// @param sum of all that was counted
+    /// The count and sum of a summary.
     record Sum(List<String> labels, long count, double sum) implements Point {}
 
     record Buckets(List<String> labels, DurationHistogram.Counts counts) implements Point {}

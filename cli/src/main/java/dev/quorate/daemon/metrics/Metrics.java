@@ -1,5 +1,6 @@
 package dev.quorate.daemon.metrics;
 
+import dev.quorate.Text;
 import dev.quorate.manager.state.file.FileClusterState;
 
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
@@ -12,97 +13,98 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Stream;
 
-/// Everything that a daemon tells in numbers, and whether it is well.
+/// The daemon's metrics registry, with its liveness and readiness checks.
 public final class Metrics {
-    /// The main loop turns twice a second; only a process that hangs is silent for so long.
-    private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
+    /// The main loop runs twice a second, so only a hung process exceeds this.
+    private static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(30);
 
     private final String version;
     private final InstantSource clock;
     private final Map<String, ClusterCollector> clusters = new ConcurrentSkipListMap<>();
     private volatile ArchiverStatuses archives = ArchiverStatuses.NONE;
-    private volatile boolean watching;
-    private volatile Instant turnedAt;
+    private volatile boolean active;
+    private volatile Instant heartbeatAt;
 
-    /// @param ok whether all is well
-    /// @param text what is not, or a word that all is
-    public record Health(boolean ok, String text) {}
+    /// The result of a liveness or readiness check.
+    ///
+    /// @param text `ok`, or the reason for the failure
+    public record Check(boolean ok, String text) {}
 
-    /// @param version of this program
     public Metrics(String version, InstantSource clock) {
         this.version = version;
         this.clock = clock;
-        this.turnedAt = clock.instant();
+        this.heartbeatAt = clock.instant();
     }
 
-    /// What is told of a cluster from now on.
-    public ClusterCollector begin(FileClusterState home) {
-        var numbers = new ClusterCollector(home, clock);
-        clusters.put(home.name(), numbers);
-        return numbers;
+    /// Registers a cluster and returns its collector.
+    public ClusterCollector begin(FileClusterState state) {
+        var collector = new ClusterCollector(state, clock);
+        clusters.put(state.name(), collector);
+        return collector;
     }
 
-    /// Nothing more is told of a cluster.
+    /// Removes the metrics of a cluster.
     public void end(String cluster) {
         clusters.remove(cluster);
     }
 
-    /// Where to ask how far archives are.
+    /// Sets the source of archiver progress.
     public void archives(ArchiverStatuses statuses) {
         archives = statuses;
     }
 
-    /// The main loop has turned once more.
-    public void turned(boolean watches) {
-        watching = watches;
-        turnedAt = clock.instant();
+    /// Records an iteration of the main loop.
+    public void heartbeat(boolean isActive) {
+        active = isActive;
+        heartbeatAt = clock.instant();
     }
 
     MetricSnapshots snapshots() {
-        var sights =
+        var samples =
                 clusters.entrySet().stream()
-                        .map(entry -> entry.getValue().sight(archives.of(entry.getKey())))
+                        .map(entry -> entry.getValue().sample(archives.of(entry.getKey())))
                         .toList();
         var daemon =
-                new DaemonSample(version, watching, sights.size(), turnedAt, ProcessSample.now());
+                new DaemonSample(version, active, samples.size(), heartbeatAt, ProcessSample.now());
         return new MetricSnapshots(
                 Stream.of(
                                 Exposition.of(DaemonMetrics.ALL, List.of(daemon)),
-                                Exposition.of(ClusterMetrics.ALL, sights),
-                                Exposition.of(StateMetrics.ALL, sights),
-                                Exposition.of(StoreMetrics.ALL, sights),
-                                Exposition.of(RecoveryMetrics.ALL, sights))
+                                Exposition.of(ClusterMetrics.ALL, samples),
+                                Exposition.of(StateMetrics.ALL, samples),
+                                Exposition.of(StoreMetrics.ALL, samples),
+                                Exposition.of(RecoveryMetrics.ALL, samples))
                         .flatMap(each -> each)
                         .toList());
     }
 
-    /// Whether the process is alive: a supervisor may restart it when not. The clusters' health
-    /// does not count, since a restart would not help them.
-    Health health() {
-        var silent = Duration.between(turnedAt, clock.instant());
-        return silent.compareTo(SILENCE_MAX) > 0
-                ? new Health(
+    /// Checks liveness. Cluster health is ignored, because restarting the daemon would not improve
+    /// it.
+    Check health() {
+        var silent = Duration.between(heartbeatAt, clock.instant());
+        return silent.compareTo(HEARTBEAT_TIMEOUT) > 0
+                ? new Check(
                         false,
-                        "the main loop has not turned for %d s".formatted(silent.toSeconds()))
-                : new Health(true, "ok");
+                        "the main loop has not run for "
+                                + Text.age(silent).formatted(silent.toSeconds()))
+                : new Check(true, "ok");
     }
 
-    /// Whether it watches, and has looked at every cluster at least once.
-    Health readiness() {
+    /// Checks that the daemon is active and has probed every cluster at least once.
+    Check readiness() {
         var alive = health();
         if (!alive.ok()) {
             return alive;
         }
-        if (!watching) {
-            return new Health(false, "standing by: another daemon watches this home");
+        if (!active) {
+            return new Check(false, "standing by: another daemon is active");
         }
         var waiting =
                 clusters.entrySet().stream()
-                        .filter(entry -> !entry.getValue().looked())
+                        .filter(entry -> !entry.getValue().probed())
                         .map(Map.Entry::getKey)
                         .toList();
         return waiting.isEmpty()
-                ? new Health(true, "ok")
-                : new Health(false, "not yet looked at: " + String.join(", ", waiting));
+                ? new Check(true, "ok")
+                : new Check(false, "not probed yet: " + String.join(", ", waiting));
     }
 }

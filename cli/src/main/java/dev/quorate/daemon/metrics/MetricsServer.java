@@ -3,7 +3,7 @@ package dev.quorate.daemon.metrics;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 
-import dev.quorate.daemon.metrics.Metrics.Health;
+import dev.quorate.daemon.metrics.Metrics.Check;
 
 import io.prometheus.metrics.expositionformats.ExpositionFormats;
 
@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/// Answers over HTTP: `/metrics`, `/healthz` and `/readyz`, to anybody who reaches the address.
+/// Serves `/metrics`, `/healthz` and `/readyz` over HTTP, without authentication.
 public final class MetricsServer implements AutoCloseable {
     private static final int OK = 200;
     private static final int NOT_FOUND = 404;
@@ -26,39 +26,40 @@ public final class MetricsServer implements AutoCloseable {
             "quorate: /metrics /healthz /readyz\n".getBytes(StandardCharsets.UTF_8);
 
     static {
-        // Read once by the JDK's server. Without a limit, a half-sent request stays open for good.
+        // The JDK's server reads these once. Without limits, an incomplete request stays open
+        // forever.
         System.setProperty("sun.net.httpserver.maxReqTime", "5");
         System.setProperty("sun.net.httpserver.maxRspTime", "30");
         System.setProperty("jdk.httpserver.maxConnections", "64");
         System.setProperty("sun.net.httpserver.nodelay", "true");
     }
 
-    private final Metrics numbers;
+    private final Metrics metrics;
     private final ExpositionFormats formats;
     private final HttpServer server;
     private final ExecutorService threads;
 
     private MetricsServer(
-            Metrics numbers,
+            Metrics metrics,
             ExpositionFormats formats,
             HttpServer server,
             ExecutorService threads) {
-        this.numbers = numbers;
+        this.metrics = metrics;
         this.formats = formats;
         this.server = server;
         this.threads = threads;
     }
 
-    /// Begins to answer.
+    /// Starts the server.
     ///
-    /// @param address with port 0, any free one
-    /// @throws IOException when nothing can listen there
-    public static MetricsServer open(InetSocketAddress address, Metrics numbers)
+    /// @param address port 0 selects a free port
+    /// @throws IOException if the address cannot be bound
+    public static MetricsServer open(InetSocketAddress address, Metrics metrics)
             throws IOException {
         var server = HttpServer.create(address, 0);
         var threads = Executors.newVirtualThreadPerTaskExecutor();
-        var opened = new MetricsServer(numbers, ExpositionFormats.init(), server, threads);
-        server.createContext("/", opened::answer);
+        var opened = new MetricsServer(metrics, ExpositionFormats.init(), server, threads);
+        server.createContext("/", opened::handle);
         server.setExecutor(threads);
         server.start();
         return opened;
@@ -68,17 +69,17 @@ public final class MetricsServer implements AutoCloseable {
         return server.getAddress();
     }
 
-    private void answer(HttpExchange exchange) throws IOException {
+    private void handle(HttpExchange exchange) throws IOException {
         try (exchange) {
             if (!Set.of("GET", "HEAD").contains(exchange.getRequestMethod())) {
                 exchange.getResponseHeaders().set("Allow", "GET, HEAD");
-                send(exchange, NOT_ALLOWED, TEXT, text("only GET and HEAD"));
+                send(exchange, NOT_ALLOWED, TEXT, text("method not allowed"));
                 return;
             }
             switch (exchange.getRequestURI().getPath()) {
                 case "/metrics" -> metrics(exchange);
-                case "/healthz" -> send(exchange, numbers.health());
-                case "/readyz" -> send(exchange, numbers.readiness());
+                case "/healthz" -> send(exchange, metrics.health());
+                case "/readyz" -> send(exchange, metrics.readiness());
                 case "/" -> send(exchange, OK, TEXT, INDEX);
                 default -> send(exchange, NOT_FOUND, TEXT, INDEX);
             }
@@ -88,11 +89,11 @@ public final class MetricsServer implements AutoCloseable {
     private void metrics(HttpExchange exchange) throws IOException {
         var writer = formats.findWriter(exchange.getRequestHeaders().getFirst("Accept"));
         var body = new ByteArrayOutputStream();
-        writer.write(body, numbers.snapshots());
+        writer.write(body, metrics.snapshots());
         send(exchange, OK, writer.getContentType(), body.toByteArray());
     }
 
-    private static void send(HttpExchange exchange, Health health) throws IOException {
+    private static void send(HttpExchange exchange, Check health) throws IOException {
         send(exchange, health.ok() ? OK : UNAVAILABLE, TEXT, text(health.text()));
     }
 

@@ -8,9 +8,9 @@ import java.time.Instant;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 
-/// What this process uses, as the kernel counts it.
+/// The resource usage of this process.
 ///
-/// @param residentBytes empty where the kernel does not say
+/// @param residentBytes empty if `/proc` is unavailable
 record ProcessSample(
         Duration processor, OptionalLong residentBytes, OptionalLong openFiles, Instant startedAt) {
     private static final Path SELF = Path.of("/proc/self");

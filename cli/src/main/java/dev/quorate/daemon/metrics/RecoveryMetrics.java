@@ -22,8 +22,7 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
-/// What is told of each cluster's protection: how much is proven, what the clock does, drills and
-/// objectives.
+/// Defines the metrics for RPO, verification, scheduled jobs and drills.
 final class RecoveryMetrics {
     private static final List<String> CLUSTER = List.of("cluster");
     private static final List<String> LEVEL = List.of("cluster", "level");
@@ -32,158 +31,164 @@ final class RecoveryMetrics {
 
     static final List<MetricFamily<ClusterSample>> ALL =
             List.of(
-                    proven(
-                            "quorate_backup_proven_timestamp_seconds",
-                            "when the newest snapshot was taken that is proven to this level or"
-                                    + " beyond: `stored`, `sound`, `true`, `drilled`; as the store"
-                                    + " was when it was last asked",
+                    ClusterMetrics.gauge(
+                            "quorate_rpo_seconds",
+                            "Current RPO: how far back writes would be lost if the cluster were"
+                                    + " lost now; the same value as in `cluster status`",
+                            sample -> sample.stored().recovery(),
+                            recovery -> recovery.rpo().toMillis() / MILLISECONDS),
+                    verified(
+                            "quorate_backup_verified_timestamp_seconds",
+                            "Creation time of the newest snapshot verified to at least this level"
+                                + " (`checksum`, `structure`, `hashkv`, `restored`), as of the last"
+                                + " repository scan",
                             Proven::takenAt),
-                    proven(
+                    verified(
                             "quorate_verify_last_success_timestamp_seconds",
-                            "when a snapshot was last proven to this level or beyond",
+                            "Time at which a snapshot was last verified to at least this level",
                             Proven::verifiedAt),
-                    clock(
+                    perJob(
                             "quorate_backup_schedule_next_timestamp_seconds",
-                            "when `snapshot`, `verification`, `retention` or `drill` comes next;"
-                                    + " none while it is paused",
+                            "Time of the job's next run (`snapshot`, `verification`, `retention`,"
+                                    + " `drill`); absent while the schedule is paused",
                             (schedule, now) ->
                                     schedule.nextAfter(now).map(ClusterMetrics::seconds)),
-                    clock(
+                    perJob(
                             "quorate_backup_schedule_interval_seconds",
-                            "from that moment to the one after it",
+                            "Interval between the job's next two runs",
                             RecoveryMetrics::interval),
-                    clock(
+                    perJob(
                             "quorate_backup_schedule_last_success_timestamp_seconds",
-                            "when it last went well; none before it ever did",
+                            "Time of the job's last successful run",
                             (schedule, _) ->
                                     schedule.standing()
                                             .good()
                                             .map(good -> seconds(good.endedAt()))),
-                    clock(
-                            "quorate_backup_schedule_failures",
-                            "attempts in a row that failed, 0 after one that went well",
+                    perJob(
+                            "quorate_backup_schedule_consecutive_failures",
+                            "Failed attempts since the job's last successful run",
                             (schedule, _) -> Optional.of((double) schedule.standing().failures())),
-                    troubles(
+                    failures(
                             "quorate_backup_failures_total",
-                            "snapshots by the clock that were not taken, are suspect, or found a"
-                                    + " damaged member",
+                            "Scheduled snapshots that failed, were suspect or found a corrupt"
+                                    + " member",
                             JobType.SNAPSHOT),
-                    troubles(
+                    failures(
                             "quorate_verify_failures_total",
-                            "verifications by the clock that could not be done, or found damage",
+                            "Scheduled verifications that failed or found corruption",
                             JobType.VERIFICATION),
                     new MetricFamily<>(
                             "quorate_backup_last_attempt_timestamp_seconds",
                             Type.GAUGE,
                             CLUSTER,
-                            "when a snapshot was last tried by the clock, or taken by anybody",
+                            "Time of the last scheduled snapshot attempt or manual snapshot",
                             RecoveryMetrics::lastAttempt),
                     drill(
                             "quorate_drill_last_timestamp_seconds",
-                            "when the last drill of this manager began",
+                            "Start time of the last drill run from this state directory",
                             drill -> seconds(drill.at())),
                     drill(
                             "quorate_drill_last_passed",
-                            "1 when it passed, 0 when it failed",
+                            "1 if the last drill passed, 0 if it failed",
                             drill -> drill.problem().isEmpty() ? 1 : 0),
                     ClusterMetrics.gauge(
                             "quorate_drill_last_success_timestamp_seconds",
-                            "when the last one began that passed",
-                            sight -> sight.kept().drill().flatMap(LatestDrill::passedAt),
+                            "Start time of the last drill that passed",
+                            sample -> sample.stored().drill().flatMap(LatestDrill::passedAt),
                             ClusterMetrics::seconds),
                     new MetricFamily<>(
                             "quorate_drill_duration_seconds",
                             Type.GAUGE,
                             List.of("cluster", "phase"),
-                            "the recovery time that the last one measured, as far as it came, in"
-                                + " its phases: `fetch`, `rebuild`, `install`, `start`, `verify`",
+                            "Duration of each phase of the last drill (`fetch`, `rebuild`,"
+                                    + " `install`, `start`, `verify`)",
                             RecoveryMetrics::phases),
                     objective(
                             "quorate_rpo_objective_seconds",
-                            "how much of the newest history may be lost, by the specification",
+                            "RPO objective in the spec",
                             ObjectiveSettings::rpo),
                     objective(
                             "quorate_rto_objective_seconds",
-                            "how long it may take to bring the cluster back, by the specification",
+                            "RTO objective in the spec",
                             ObjectiveSettings::rto));
 
     private RecoveryMetrics() {}
 
-    /// What a schedule says at a moment, if it says anything.
+    /// Reads one value from a schedule, if it has that value.
     private interface Reading {
         Optional<Double> of(Schedule schedule, Instant now);
     }
 
-    private static MetricFamily<ClusterSample> proven(
-            String name, String meaning, Function<Proven, Instant> moment) {
+    private static MetricFamily<ClusterSample> verified(
+            String name, String help, Function<Proven, Instant> time) {
         return new MetricFamily<>(
                 name,
                 Type.GAUGE,
                 LEVEL,
-                meaning,
-                sight ->
-                        sight.kept().survey().stream()
-                                .flatMap(survey -> survey.levels().stream())
-                                .map(proven ->
+                help,
+                sample ->
+                        sample.stored().summary().stream()
+                                .flatMap(summary -> summary.levels().stream())
+                                .map(entry ->
                                         point(
-                                                seconds(moment.apply(proven)),
-                                                sight.cluster(),
-                                                proven.level())));
+                                                seconds(time.apply(entry)),
+                                                sample.cluster(),
+                                                entry.level())));
     }
 
-    private static MetricFamily<ClusterSample> clock(String name, String meaning, Reading reading) {
+    private static MetricFamily<ClusterSample> perJob(String name, String help, Reading reading) {
         return new MetricFamily<>(
                 name,
                 Type.GAUGE,
                 KIND,
-                meaning,
-                sight ->
-                        sight.kept().schedules().stream()
+                help,
+                sample ->
+                        sample.stored().schedules().stream()
                                 .flatMap(schedule ->
-                                        reading.of(schedule, sight.kept().at()).stream()
+                                        reading.of(schedule, sample.stored().at()).stream()
                                                 .map(value ->
                                                         point(
                                                                 value,
-                                                                sight.cluster(),
+                                                                sample.cluster(),
                                                                 schedule.kind().text()))));
     }
 
-    private static MetricFamily<ClusterSample> troubles(String name, String meaning, JobType kind) {
+    private static MetricFamily<ClusterSample> failures(String name, String help, JobType kind) {
         return new MetricFamily<>(
                 name,
                 Type.COUNTER,
                 CLUSTER,
-                meaning,
-                sight ->
-                        schedule(sight, kind).stream()
+                help,
+                sample ->
+                        schedule(sample, kind).stream()
                                 .map(schedule ->
                                         point(
                                                 (double) schedule.standing().troubles(),
-                                                sight.cluster())));
+                                                sample.cluster())));
     }
 
-    private static Optional<Schedule> schedule(ClusterSample sight, JobType kind) {
-        return sight.kept().schedules().stream()
+    private static Optional<Schedule> schedule(ClusterSample sample, JobType kind) {
+        return sample.stored().schedules().stream()
                 .filter(schedule -> schedule.kind() == kind)
                 .findFirst();
     }
 
-    private static Stream<Point> lastAttempt(ClusterSample sight) {
+    private static Stream<Point> lastAttempt(ClusterSample sample) {
         return Stream.of(
-                schedule(sight, JobType.SNAPSHOT)
+                schedule(sample, JobType.SNAPSHOT)
                         .flatMap(schedule -> schedule.standing().lastTried()),
-                sight.backup().map(LatestBackup::takenAt))
+                sample.backup().map(LatestBackup::takenAt))
                 .flatMap(Optional::stream)
                 .max(Comparator.naturalOrder())
-                .map(at -> point(seconds(at), sight.cluster()))
+                .map(at -> point(seconds(at), sample.cluster()))
                 .stream();
     }
 
-    private static Stream<Point> phases(ClusterSample sight) {
-        return sight.kept().drill().stream()
+    private static Stream<Point> phases(ClusterSample sample) {
+        return sample.stored().drill().stream()
                 .flatMap(drill -> new TreeMap<>(drill.phases()).entrySet().stream())
                 .map(phase ->
-                        point(phase.getValue() / MILLISECONDS, sight.cluster(), phase.getKey()));
+                        point(phase.getValue() / MILLISECONDS, sample.cluster(), phase.getKey()));
     }
 
     private static Optional<Double> interval(Schedule schedule, Instant now) {
@@ -194,21 +199,22 @@ final class RecoveryMetrics {
     }
 
     private static MetricFamily<ClusterSample> drill(
-            String name, String meaning, ToDoubleFunction<LatestDrill> value) {
-        return ClusterMetrics.gauge(name, meaning, sight -> sight.kept().drill(), value);
+            String name, String help, ToDoubleFunction<LatestDrill> value) {
+        return ClusterMetrics.gauge(name, help, sample -> sample.stored().drill(), value);
     }
 
     private static MetricFamily<ClusterSample> objective(
-            String name, String meaning, Function<ObjectiveSettings, Optional<Duration>> wanted) {
+            String name, String help, Function<ObjectiveSettings, Optional<Duration>> objective) {
         return new MetricFamily<>(
                 name,
                 Type.GAUGE,
                 CLUSTER,
-                meaning,
-                sight ->
-                        sight.look().stream()
-                                .flatMap(look -> wanted.apply(look.spec().objectives()).stream())
+                help,
+                sample ->
+                        sample.probe().stream()
+                                .flatMap(probe ->
+                                        objective.apply(probe.spec().objectives()).stream())
                                 .<Point>map(duration ->
-                                        point((double) duration.toSeconds(), sight.cluster())));
+                                        point((double) duration.toSeconds(), sample.cluster())));
     }
 }

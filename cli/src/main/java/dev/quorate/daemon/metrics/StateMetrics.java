@@ -18,7 +18,7 @@ import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
-/// What is told of each cluster from its records: operations, certificates, backups, the archive.
+/// Defines the metrics for operations, certificates, snapshots and the archiver.
 final class StateMetrics {
     private static final List<String> CLUSTER = List.of("cluster");
     private static final double MILLISECONDS = 1e3;
@@ -29,175 +29,177 @@ final class StateMetrics {
                             "quorate_operations_total",
                             Type.COUNTER,
                             List.of("cluster", "kind", "result"),
-                            "operations in the journal, whoever asked: by kind, such as `heal`,"
-                                    + " `replace`, `converge`, and by result: `done`, `refused`,"
-                                    + " `waiting`, `failed`, `interrupted`, `superseded`",
+                            "Finished operations in the journal, by kind (such as `repair` or"
+                                + " `replace`) and result (`done`, `refused`, `waiting`, `failed`,"
+                                + " `interrupted`, `superseded`)",
                             StateMetrics::operations),
                     new MetricFamily<>(
                             "quorate_operations_open",
                             Type.GAUGE,
                             CLUSTER,
-                            "operations that were begun and are not over",
-                            sight ->
+                            "Operations that have started but not finished",
+                            sample ->
                                     Stream.of(
                                             point(
                                                     (double)
-                                                            sight.operations().stream()
+                                                            sample.operations().stream()
                                                                     .filter(each -> !each.closed())
                                                                     .count(),
-                                                    sight.cluster()))),
+                                                    sample.cluster()))),
                     new MetricFamily<>(
                             "quorate_operation_duration_seconds",
                             Type.SUMMARY,
                             List.of("cluster", "kind"),
-                            "how long the operations that are over took, with all interruptions",
+                            "Duration of finished operations, including interruptions",
                             StateMetrics::durations),
                     new MetricFamily<>(
                             "quorate_cert_expiry_timestamp_seconds",
                             Type.GAUGE,
                             List.of("cluster", "owner", "usage"),
-                            "when a certificate runs out: `usage` is `ca`, `peer`, `server` or"
-                                    + " `client`; read every few minutes",
+                            "Expiry time of a certificate; `usage` is `ca`, `peer`, `server` or"
+                                    + " `client`; refreshed every 5 minutes",
                             StateMetrics::certificates),
                     backup(
                             "quorate_backup_last_success_timestamp_seconds",
-                            "when the last snapshot was taken that this manager took, stored and"
-                                    + " read back, and that is not suspect",
+                            "Creation time of the last snapshot that was uploaded and read back,"
+                                    + " excluding suspect snapshots",
                             latest -> seconds(latest.takenAt())),
                     backup(
                             "quorate_backup_last_revision",
-                            "the revision of that snapshot",
+                            "Revision of the last successful snapshot",
                             LatestBackup::revision),
                     backup(
                             "quorate_backup_size_bytes",
-                            "what it takes in the store",
+                            "Size of the last successful snapshot in the backup store",
                             LatestBackup::storedBytes),
                     ClusterMetrics.gauge(
                             "quorate_backup_duration_seconds",
-                            "how long it took, from the choice of a member until it was read back",
-                            sight -> choosable(sight).map(LatestBackup::tookMillis),
+                            "Time taken to create, upload and read back the last successful"
+                                    + " snapshot",
+                            sample -> choosable(sample).map(LatestBackup::tookMillis),
                             took -> took / MILLISECONDS),
                     ClusterMetrics.gauge(
                             "quorate_compact_revision",
-                            "up to which revision the cluster's history was gone when a snapshot or"
-                                    + " the archiver last saw that; 0 when none was",
+                            "Compaction revision last seen by a snapshot or the archiver; 0 if"
+                                    + " never compacted",
                             StateMetrics::compacted,
                             revision -> Math.max(0, revision)),
                     new MetricFamily<>(
                             "quorate_archive_state",
                             Type.GAUGE,
                             List.of("cluster", "state"),
-                            "1 for what the archiver of this process does now, 0 for the others:"
-                                    + " `starting`, `connecting`, `streaming`, `snapshotting`,"
-                                    + " `spool_full`, `stopped`",
+                            "1 for the archiver's current state (`starting`, `connecting`,"
+                                + " `streaming`, `snapshotting`, `spool_full`, `stopped`), 0 for"
+                                + " the others",
                             StateMetrics::states),
                     archive(
                             "quorate_archive_received_revision",
                             Type.GAUGE,
-                            "the last whole revision that came from the cluster",
+                            "Last complete revision received from the cluster",
                             ArchiverStatus::receivedRevision),
                     archive(
                             "quorate_archive_confirmed_revision",
                             Type.GAUGE,
-                            "the last revision that the store has given back",
+                            "Last revision uploaded and read back",
                             ArchiverStatus::archivedRevision),
                     new MetricFamily<>(
                             "quorate_archive_confirmed_timestamp_seconds",
                             Type.GAUGE,
                             CLUSTER,
-                            "everything that was acknowledged before is in the store; it advances"
-                                    + " on an idle cluster too",
-                            sight ->
-                                    sight.archive().stream()
+                            "Time before which all acknowledged writes are in the backup store;"
+                                    + " advances on an idle cluster too",
+                            sample ->
+                                    sample.archive().stream()
                                             .flatMap(status -> status.currentAsOf().stream())
-                                            .map(at -> point(seconds(at), sight.cluster()))),
+                                            .map(at -> point(seconds(at), sample.cluster()))),
                     archive(
-                            "quorate_archive_buffer_bytes",
+                            "quorate_archive_spool_bytes",
                             Type.GAUGE,
-                            "what waits on this machine for the store",
+                            "Size of the local segments waiting for upload",
                             ArchiverStatus::spooledBytes),
                     archive(
-                            "quorate_archive_buffer_segments",
+                            "quorate_archive_spool_segments",
                             Type.GAUGE,
-                            "the same in segments",
+                            "Number of local segments waiting for upload",
                             ArchiverStatus::spooledSegments),
                     archive(
                             "quorate_archive_events_total",
                             Type.COUNTER,
-                            "changes received since the archiver began",
+                            "Events received from the cluster",
                             ArchiverStatus::receivedEvents),
                     archive(
                             "quorate_archive_connections_total",
                             Type.COUNTER,
-                            "connections to members made since then",
+                            "Connections opened to members",
                             ArchiverStatus::connections),
                     archive(
                             "quorate_archive_segments_total",
                             Type.COUNTER,
-                            "segments that the store has given back since then",
+                            "Segments uploaded and read back",
                             status -> status.deliveries().segments()),
                     archive(
                             "quorate_archive_bytes_total",
                             Type.COUNTER,
-                            "their size in the store",
+                            "Bytes uploaded and read back",
                             status -> status.deliveries().bytes()),
                     archive(
                             "quorate_archive_upload_failures_total",
                             Type.COUNTER,
-                            "attempts to bring it a segment that failed; each is tried again",
+                            "Failed segment uploads; each is retried",
                             status -> status.deliveries().failures()),
                     archive(
                             "quorate_archive_lineage_mismatch_total",
                             Type.COUNTER,
-                            "how often since then the cluster had another history than the archived"
-                                    + " one, as after a rollback; each time a new lineage is begun",
+                            "Times that the cluster's history diverged from the archive, as after a"
+                                    + " rollback; each starts a new lineage",
                             ArchiverStatus::forks),
                     archive(
                             "quorate_archive_gaps_recorded_total",
                             Type.COUNTER,
-                            "gaps in the archive recorded since then",
+                            "Gaps recorded by the archiver",
                             status -> status.gaps().size()),
                     archive(
-                            "quorate_archive_problem",
+                            "quorate_archive_failing",
                             Type.GAUGE,
-                            "1 while something keeps the archiver from going on, such as the store",
+                            "1 if an error, such as an unreachable backup store, blocks the"
+                                    + " archiver",
                             status -> status.problem().isPresent() ? 1 : 0));
 
     private StateMetrics() {}
 
     private static MetricFamily<ClusterSample> backup(
-            String name, String meaning, ToDoubleFunction<LatestBackup> value) {
-        return ClusterMetrics.gauge(name, meaning, StateMetrics::choosable, value);
+            String name, String help, ToDoubleFunction<LatestBackup> value) {
+        return ClusterMetrics.gauge(name, help, StateMetrics::choosable, value);
     }
 
-    private static Optional<LatestBackup> choosable(ClusterSample sight) {
-        return sight.backup().flatMap(LatestBackup::choosable);
+    private static Optional<LatestBackup> choosable(ClusterSample sample) {
+        return sample.backup().flatMap(LatestBackup::choosable);
     }
 
     private static MetricFamily<ClusterSample> archive(
-            String name, Type type, String meaning, ToDoubleFunction<ArchiverStatus> value) {
+            String name, Type type, String help, ToDoubleFunction<ArchiverStatus> value) {
         return new MetricFamily<>(
                 name,
                 type,
                 CLUSTER,
-                meaning,
-                sight ->
-                        sight.archive().stream()
+                help,
+                sample ->
+                        sample.archive().stream()
                                 .map(status ->
-                                        point(value.applyAsDouble(status), sight.cluster())));
+                                        point(value.applyAsDouble(status), sample.cluster())));
     }
 
-    private static Optional<Long> compacted(ClusterSample sight) {
+    private static Optional<Long> compacted(ClusterSample sample) {
         return Stream.of(
-                        sight.backup().map(LatestBackup::compactRevision),
-                        sight.archive().flatMap(ArchiverStatus::compactRevision))
+                        sample.backup().map(LatestBackup::compactRevision),
+                        sample.archive().flatMap(ArchiverStatus::compactRevision))
                 .flatMap(Optional::stream)
                 .max(Comparator.naturalOrder());
     }
 
-    private static Stream<Point> operations(ClusterSample sight) {
+    private static Stream<Point> operations(ClusterSample sample) {
         var counts = new TreeMap<String, Long>();
-        for (var operation : sight.operations()) {
+        for (var operation : sample.operations()) {
             if (operation.closed()) {
                 counts.merge(operation.kind() + " " + result(operation), 1L, Long::sum);
             }
@@ -205,11 +207,11 @@ final class StateMetrics {
         return counts.entrySet().stream()
                 .map(entry -> {
                     var parts = entry.getKey().split(" ", 2);
-                    return point(entry.getValue(), sight.cluster(), parts[0], parts[1]);
+                    return point(entry.getValue(), sample.cluster(), parts[0], parts[1]);
                 });
     }
 
-    /// The reason with which it was closed begins with a word for anything but success.
+    /// Classifies the closing reason, which starts with a keyword unless the operation succeeded.
     private static String result(Operation operation) {
         var word = operation.result().split(":", 2)[0];
         return switch (word) {
@@ -219,16 +221,16 @@ final class StateMetrics {
         };
     }
 
-    private static Stream<Point> durations(ClusterSample sight) {
+    private static Stream<Point> durations(ClusterSample sample) {
         var byKind = new TreeMap<String, MetricFamily.Sum>();
-        for (var operation : sight.operations()) {
+        for (var operation : sample.operations()) {
             if (operation.closed()) {
                 var took =
                         Duration.between(operation.openedAt(), operation.entries().getLast().at());
                 byKind.merge(
                         operation.kind(),
                         new MetricFamily.Sum(
-                                List.of(sight.cluster(), operation.kind()),
+                                List.of(sample.cluster(), operation.kind()),
                                 1,
                                 Math.max(0, took.toMillis()) / MILLISECONDS),
                         (one, other) ->
@@ -241,24 +243,24 @@ final class StateMetrics {
         return byKind.values().stream().map(Point.class::cast);
     }
 
-    private static Stream<Point> certificates(ClusterSample sight) {
-        return sight.certificates().stream()
+    private static Stream<Point> certificates(ClusterSample sample) {
+        return sample.certificates().stream()
                 .map(usable ->
                         point(
                                 seconds(usable.notAfter()),
-                                sight.cluster(),
+                                sample.cluster(),
                                 usable.owner(),
                                 usable.kind().name().toLowerCase(Locale.ROOT)));
     }
 
-    private static Stream<Point> states(ClusterSample sight) {
-        return sight.archive().stream()
+    private static Stream<Point> states(ClusterSample sample) {
+        return sample.archive().stream()
                 .flatMap(status ->
                         Stream.of(ArchiverStatus.State.values())
                                 .map(state ->
                                         point(
                                                 state == status.state(),
-                                                sight.cluster(),
+                                                sample.cluster(),
                                                 state.text().replace(' ', '_'))));
     }
 }

@@ -22,19 +22,19 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/// Members that run and serve no read through the quorum, as a person reads them.
+/// Tests the state reported for a running member that serves no linearizable reads.
 class MemberStatusTest {
     private static final Instant NOON = Instant.parse("2026-01-01T12:00:00Z");
-    private static final Optional<MemberId> LED = Optional.of(new MemberId(1));
-    private static final Optional<MemberId> ALONE = Optional.empty();
+    private static final Optional<MemberId> LEADER = Optional.of(new MemberId(1));
+    private static final Optional<MemberId> NO_LEADER = Optional.empty();
 
-    /// What the third member says of itself, beside two that are healthy or two like it.
-    private static String word(
+    /// Returns the state of the third member, whose peers either have quorum or do not.
+    private static String state(
             Optional<MemberId> leader, boolean serializable, boolean othersServe) {
         var hosts =
                 List.of(
-                        host(1, LED, othersServe, true),
-                        host(2, LED, othersServe, true),
+                        host(1, LEADER, othersServe, true),
+                        host(2, LEADER, othersServe, true),
                         host(3, leader, false, serializable));
         var members =
                 IntStream.rangeClosed(1, 3)
@@ -42,12 +42,12 @@ class MemberStatusTest {
                         .toList();
         var list = new Membership(7, 1, othersServe, members);
         var view = new ClusterView(NOON, Optional.of(list), hosts);
-        return MemberStatus.of(view, Set.of()).getLast().word();
+        return MemberStatus.of(view, Set.of()).getLast().state().name();
     }
 
     private static HostView host(
             int i, Optional<MemberId> leader, boolean linearizable, boolean serializable) {
-        var said =
+        var response =
                 new Answered(
                         id(i),
                         7,
@@ -74,7 +74,7 @@ class MemberStatusTest {
                 Optional.of(NOON),
                 Data.PRESENT,
                 Optional.empty(),
-                said);
+                response);
     }
 
     private static MemberId id(int i) {
@@ -90,18 +90,18 @@ class MemberStatusTest {
     }
 
     @Test
-    void whoHasLostItsLeaderWhileTheOthersServeIsCutOff() {
-        assertThat(word(ALONE, true, true)).isEqualTo("PARTITIONED");
+    void memberWithoutLeaderIsPartitionedIfTheOthersHaveQuorum() {
+        assertThat(state(NO_LEADER, true, true)).isEqualTo("PARTITIONED");
     }
 
     @Test
-    void whoFollowsALeaderAndIsLateIsSlow() {
-        assertThat(word(LED, true, true)).isEqualTo("SLOW");
+    void memberWithLeaderIsSlow() {
+        assertThat(state(LEADER, true, true)).isEqualTo("SLOW");
     }
 
     @Test
-    void nothingIsMadeOfOneThatServesNothingOrOfALostQuorum() {
-        assertThat(word(ALONE, false, true)).isEqualTo("UNRESPONSIVE");
-        assertThat(word(ALONE, true, false)).isEqualTo("UNRESPONSIVE");
+    void memberIsUnresponsiveIfItServesNothingOrQuorumIsLost() {
+        assertThat(state(NO_LEADER, false, true)).isEqualTo("UNRESPONSIVE");
+        assertThat(state(NO_LEADER, true, false)).isEqualTo("UNRESPONSIVE");
     }
 }

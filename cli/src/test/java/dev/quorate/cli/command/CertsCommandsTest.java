@@ -120,8 +120,8 @@ class CertsCommandsTest {
         var ofAnApplication = later(Duration.ofDays(2)).type("cluster", "status", "-c", "dev");
         var ofTheMember = later(Duration.ofDays(91)).type("cluster", "status", "-c", "dev");
 
-        assertThat(ofAnApplication.err()).contains("next:  ").doesNotContain("certs renew");
-        assertThat(ofTheMember.err()).contains("next:  quorate certs renew -c dev");
+        assertThat(ofAnApplication.err()).contains("Next: ").doesNotContain("certs renew");
+        assertThat(ofTheMember.err()).contains("Next: quorate certs renew -c dev");
     }
 
     @Test

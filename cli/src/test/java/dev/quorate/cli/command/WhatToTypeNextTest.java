@@ -226,7 +226,7 @@ class WhatToTypeNextTest {
         assertThat(list.exit()).isEqualTo(3);
         assertThat(list.out())
                 .containsPattern("broken +UNKNOWN")
-                .containsPattern("dev +UNKNOWN +\\d")
+                .containsPattern("dev +UNKNOWN +- +\\d")
                 .containsPattern("gone +UNKNOWN");
         assertThat(list.err()).contains("warning: broken: ", "warning: gone: ");
     }
@@ -282,7 +282,7 @@ class WhatToTypeNextTest {
         assertThat(status.out())
                 .containsPattern("broken +none yet")
                 .containsPattern("dev +refused QUORUM_LOST");
-        assertThat(status.err()).contains("warning: broken: ", "next:  dev: bring back its hosts");
+        assertThat(status.err()).contains("warning: broken: ", "bring back its hosts  # dev");
     }
 
     /// Removing the member first would leave only two of three members.
@@ -381,8 +381,9 @@ class WhatToTypeNextTest {
         var plan = shell.type("cluster", "plan", "dev");
         var applied = shell.type("cluster", "apply", "-c", "dev", "--yes");
 
-        var newest = "a restore would bring back revision 41, of 2026-03-01T11:00:00Z";
-        assertThat(unknown.out()).contains("quorum lost", "no backup of it is known here");
+        var newest = "the latest restorable point is revision 41 (2026-03-01T11:00:00Z)";
+        assertThat(unknown.out())
+                .contains("quorum lost", "no backup is recorded in the state directory");
         assertThat(plan.out()).contains("quorum lost", newest);
         assertThat(applied.exit()).isEqualTo(6);
         assertThat(applied.err()).contains("quorum lost", newest, "quorate restore plan -c dev");
@@ -469,7 +470,7 @@ class WhatToTypeNextTest {
     void showsNoNextBackupWithoutDaemon() {
         var status = shell.type("cluster", "status", "dev");
 
-        assertThat(status.out()).contains("last backup none known").doesNotContain("next in");
+        assertThat(status.out()).contains("/dev; none recorded").doesNotContain("next in");
     }
 
     @Test

@@ -115,7 +115,8 @@ class MemberCommandsTest {
             var status = shell.type("cluster", "status", NAME, "--deadline", "20s");
 
             assertThat(status.exit()).as(status.out() + status.err()).isEqualTo(3);
-            assertThat(status.out()).contains("Health   HEALTHY");
+            assertThat(status.out())
+                    .contains("Status     DEGRADED: cluster creation", "1/1 healthy");
             assertThat(status.err()).contains("  # resume it");
         }
     }

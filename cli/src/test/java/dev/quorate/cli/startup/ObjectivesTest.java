@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// What the status of a healthy cluster says of the objectives of its specification.
+/// Tests how `cluster status` reports the RTO objective of a cluster whose members are healthy.
 class ObjectivesTest {
     private static final String NAME = TrainingCluster.NAME;
 
@@ -39,21 +39,24 @@ class ObjectivesTest {
     }
 
     @Test
-    void aRestoreThatTookTooLongIsAMissedObjective() throws IOException {
+    void drillSlowerThanTheRtoIsCritical() throws IOException {
         var status = statusAfterADrill("null", 10_001);
 
         assertThat(status.exit()).as(status.out() + status.err()).isEqualTo(4);
-        assertThat(status.out()).contains("Health   HEALTHY", "objective 10s: MISSED");
-        assertThat(status.err()).contains("next:  quorate dr status -c " + NAME);
+        assertThat(status.out())
+                .contains(
+                        "Status     CRITICAL: the last drill took",
+                        "above the RTO objective of 10s");
+        assertThat(status.err()).contains("Next: quorate dr status -c " + NAME);
     }
 
-    /// One that failed is told as that, and by `dr status`.
+    /// A failed drill is reported as a warning instead.
     @ParameterizedTest
     @CsvSource({"null, 10000", "'\"keys differ\"', 10001"})
-    void noOtherDrillMissesIt(String problem, int tookMillis) throws IOException {
+    void fastOrFailedDrillDoesNotMissTheRto(String problem, int tookMillis) throws IOException {
         var status = statusAfterADrill(problem, tookMillis);
 
         assertThat(status.exit()).as(status.out() + status.err()).isZero();
-        assertThat(status.out()).doesNotContain("MISSED");
+        assertThat(status.out()).doesNotContain("RTO objective");
     }
 }

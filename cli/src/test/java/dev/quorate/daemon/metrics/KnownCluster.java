@@ -2,6 +2,7 @@ package dev.quorate.daemon.metrics;
 
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.observe.ClusterView;
@@ -41,7 +42,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/// A cluster of three on paper: its home on disk, and what a watch could have seen of it.
+/// A fixture of a three-member cluster: its state directory and synthetic probe results.
 record KnownCluster(FileClusterState home, ClusterSpec spec) {
     static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
@@ -72,7 +73,7 @@ record KnownCluster(FileClusterState home, ClusterSpec spec) {
         return new KnownCluster(home, protectedBy(spec));
     }
 
-    /// With drills and objectives.
+    /// Adds drills and objectives to a spec.
     private static ClusterSpec protectedBy(ClusterSpec spec) {
         return new ClusterSpec(
                 spec.name(),
@@ -88,7 +89,7 @@ record KnownCluster(FileClusterState home, ClusterSpec spec) {
                 Optional.of(new CronSchedule(Cron.parse("0 2 * * 0"), ZoneId.of("UTC"))));
     }
 
-    /// The last snapshot that was taken, as its record tells, and all that came of it.
+    /// Writes the records of a backup, a repository scan, a drill and the snapshot schedule.
     KnownCluster withBackup() throws IOException {
         Files.createDirectories(home.directory().resolve("records"));
         Files.writeString(
@@ -129,10 +130,11 @@ record KnownCluster(FileClusterState home, ClusterSpec spec) {
                  "lastSuccess": {"slot": "2026-03-01T11:00:00Z", "startedAt": "2026-03-01T11:00:00Z",
                           "endedAt": "2026-03-01T11:00:02Z", "message": "x"}}
                 """);
+        ArchiverHeartbeat.write(home, archive(), NOW);
         return this;
     }
 
-    /// One healing that was done, and one that was refused.
+    /// Writes one successful and one refused repair to the journal.
     List<Journal.Operation> operations() throws IOException {
         var journal = home.journal();
         for (var how : List.of("all is well", "refused: the quorum is lost")) {
@@ -144,12 +146,12 @@ record KnownCluster(FileClusterState home, ClusterSpec spec) {
         return journal.operations();
     }
 
-    /// All three serve; the first leads.
+    /// Returns a view in which all members are healthy and the first is the leader.
     ClusterView whole() {
         return view(3);
     }
 
-    /// So many of three serve, the others have crashed.
+    /// Returns a view in which `serving` members are healthy and the others are down.
     ClusterView view(int serving) {
         var members = new ArrayList<Member>();
         var hosts = new ArrayList<HostView>();

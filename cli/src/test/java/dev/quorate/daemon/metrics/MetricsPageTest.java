@@ -2,6 +2,8 @@ package dev.quorate.daemon.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.app.automation.StoreProbeResult;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,8 +23,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// The reference of metrics and the endpoint say the same: every metric, with its type, its labels
-/// and its meaning, and no other.
+/// Checks that the metrics reference matches the metrics endpoint.
 class MetricsPageTest {
     private static final Path PAGE = Path.of("../docs/reference/metrics.md");
     private static final Pattern ROW =
@@ -36,11 +37,13 @@ class MetricsPageTest {
 
     @TempDir Path root;
 
-    /// @param labels without the one that every histogram has
-    private record Said(String type, Set<String> labels, String meaning) {}
+    /// The description of one metric.
+    ///
+    /// @param labels without a histogram's `le`
+    private record Description(String type, Set<String> labels, String help) {}
 
     @Test
-    void namesEveryMetricThatIsServedWithTypeLabelsAndMeaningAndNoOther() throws Exception {
+    void documentsExactlyTheServedMetrics() throws Exception {
         var served = served(scraped());
         var documented = documented();
 
@@ -49,12 +52,15 @@ class MetricsPageTest {
     }
 
     @Test
-    void itsAlertsUseOnlyMetricsThatAreServed() throws IOException {
+    void alertRulesUseOnlyServedMetrics() throws IOException {
         var known = documented().keySet();
         var page = Files.readString(PAGE);
         var rules = page.substring(page.indexOf("```yaml"), page.lastIndexOf("```"));
 
-        assertThat(rules).contains("alert: QuorateQuorumLost");
+        assertThat(rules)
+                .contains(
+                        "alert: QuorateQuorumLost",
+                        "expr: quorate_rpo_seconds > quorate_rpo_objective_seconds");
         Set<String> used =
                 NAME.matcher(rules)
                         .results()
@@ -63,55 +69,55 @@ class MetricsPageTest {
         assertThat(used).hasSizeGreaterThan(8).isSubsetOf(known);
     }
 
-    /// Of a cluster of which everything is known.
+    /// Scrapes a cluster that has a value for every metric.
     private String scraped() throws IOException, InterruptedException {
         var known = KnownCluster.in(root, "dev").withBackup();
-        var numbers = new Metrics("1.2.3", InstantSource.fixed(KnownCluster.NOW));
-        numbers.archives(_ -> Optional.of(KnownCluster.archive()));
-        var told = numbers.begin(known.home());
-        told.looked(known.spec(), known.whole(), Duration.ofMillis(20));
-        told.decided(KnownCluster.note("refused", "PAUSED"));
-        told.read(known.operations());
-        told.asked(new StoreProbeResult(true, Optional.of(Duration.ZERO)));
+        var metrics = new Metrics("1.2.3", InstantSource.fixed(KnownCluster.NOW));
+        metrics.archives(_ -> Optional.of(KnownCluster.archive()));
+        var collector = metrics.begin(known.home());
+        collector.looked(known.spec(), known.whole(), Duration.ofMillis(20));
+        collector.decided(KnownCluster.note("refused", "PAUSED"));
+        collector.read(known.operations());
+        collector.storeProbed(new StoreProbeResult(true, Optional.of(Duration.ZERO)));
         var loopback = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        try (var server = MetricsServer.open(loopback, numbers)) {
+        try (var server = MetricsServer.open(loopback, metrics)) {
             return Scrape.get(server, "/metrics").body();
         }
     }
 
-    private static Map<String, Said> documented() throws IOException {
-        var said = new TreeMap<String, Said>();
+    private static Map<String, Description> documented() throws IOException {
+        var descriptions = new TreeMap<String, Description>();
         ROW.matcher(Files.readString(PAGE))
                 .results()
                 .forEach(row ->
-                        said.put(
+                        descriptions.put(
                                 row.group(1),
-                                new Said(
+                                new Description(
                                         row.group(2),
                                         CODE.matcher(row.group(3))
                                                 .results()
                                                 .map(label -> label.group(1))
                                                 .collect(Collectors.toCollection(TreeSet::new)),
                                         row.group(4))));
-        return said;
+        return descriptions;
     }
 
-    private static Map<String, Said> served(String text) {
-        var meanings =
+    private static Map<String, Description> served(String text) {
+        var helpTexts =
                 HELP.matcher(text)
                         .results()
                         .collect(Collectors.toMap(help -> help.group(1), help -> help.group(2)));
-        var said = new TreeMap<String, Said>();
+        var descriptions = new TreeMap<String, Description>();
         TYPE.matcher(text)
                 .results()
                 .forEach(type ->
-                        said.put(
+                        descriptions.put(
                                 type.group(1),
-                                new Said(
+                                new Description(
                                         type.group(2),
                                         labels(text, type.group(1)),
-                                        meanings.getOrDefault(type.group(1), ""))));
-        return said;
+                                        helpTexts.getOrDefault(type.group(1), ""))));
+        return descriptions;
     }
 
     private static Set<String> labels(String text, String name) {

@@ -2,6 +2,7 @@ package dev.quorate.daemon.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.app.automation.StoreProbeResult;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Membership;
@@ -24,20 +25,20 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 
-/// What a daemon answers to a scraper and to a supervisor.
+/// Tests the responses of `/metrics`, `/healthz` and `/readyz`.
 class MetricsServerTest {
     @TempDir Path root;
 
     private volatile Instant now = KnownCluster.NOW;
-    private Metrics numbers;
+    private Metrics metrics;
     private MetricsServer server;
 
     @BeforeEach
     void serve() throws IOException {
-        numbers = new Metrics("1.2.3", () -> now);
+        metrics = new Metrics("1.2.3", () -> now);
         server =
                 MetricsServer.open(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), numbers);
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), metrics);
     }
 
     @AfterEach
@@ -50,10 +51,10 @@ class MetricsServerTest {
     }
 
     @Test
-    void countsWhoServesAndHowManyMayFail() throws Exception {
+    void reportsMemberHealthAndFailureTolerance() throws Exception {
         var known = KnownCluster.in(root, "dev");
-        var told = numbers.begin(known.home());
-        told.looked(known.spec(), known.whole(), Duration.ofMillis(3));
+        var collector = metrics.begin(known.home());
+        collector.looked(known.spec(), known.whole(), Duration.ofMillis(3));
 
         assertThat(scrape())
                 .contains(
@@ -64,15 +65,15 @@ class MetricsServerTest {
                         "quorate_member_raft_lag_entries{cluster=\"dev\",member=\"dev-3\"} 20.0\n",
                         "quorate_member_alarm{alarm=\"NOSPACE\",cluster=\"dev\",member=\"dev-1\"}"
                                 + " 1.0\n",
-                        "quorate_member_alarm{alarm=\"CORRUPT\",cluster=\"dev\","
-                                + "member=\"0000000000000009\"} 1.0\n",
+                        "quorate_member_alarm{alarm=\"CORRUPT\",cluster=\"dev\",member=\"0000000000000009\"}"
+                            + " 1.0\n",
                         "quorate_member_alarm{alarm=\"CORRUPT\",cluster=\"dev\",member=\"all\"}"
                                 + " 1.0\n",
-                        "quorate_cluster_look_duration_seconds_bucket{cluster=\"dev\",le=\"0.005\"}"
-                                + " 1\n");
+                        "quorate_cluster_probe_duration_seconds_bucket{cluster=\"dev\",le=\"0.005\"}"
+                            + " 1\n");
 
-        told.looked(known.spec(), known.view(1), Duration.ofSeconds(20));
-        told.decided(KnownCluster.note("refused", "QUORUM_LOST"));
+        collector.looked(known.spec(), known.view(1), Duration.ofSeconds(20));
+        collector.decided(KnownCluster.note("refused", "QUORUM_LOST"));
 
         assertThat(scrape())
                 .contains(
@@ -82,19 +83,19 @@ class MetricsServerTest {
                         "quorate_cluster_members{cluster=\"dev\",role=\"voter\",state=\"crashed\"}"
                                 + " 2.0\n",
                         "quorate_member_healthy{cluster=\"dev\",member=\"dev-2\"} 0.0\n",
-                        "quorate_autopilot_blocked{cluster=\"dev\",reason=\"QUORUM_LOST\"} 1.0\n",
-                        "quorate_decisions_total{cluster=\"dev\",kind=\"acting\"} 0.0\n",
-                        "quorate_decisions_total{cluster=\"dev\",kind=\"refused\"} 1.0\n",
-                        "quorate_cluster_look_duration_seconds_bucket{cluster=\"dev\",le=\"10.0\"}"
+                        "quorate_auto_repair_blocked{cluster=\"dev\",reason=\"QUORUM_LOST\"} 1.0\n",
+                        "quorate_reconcile_decisions_total{cluster=\"dev\",kind=\"acting\"} 0.0\n",
+                        "quorate_reconcile_decisions_total{cluster=\"dev\",kind=\"refused\"} 1.0\n",
+                        "quorate_cluster_probe_duration_seconds_bucket{cluster=\"dev\",le=\"10.0\"}"
                                 + " 1\n",
-                        "quorate_cluster_look_duration_seconds_count{cluster=\"dev\"} 2\n")
+                        "quorate_cluster_probe_duration_seconds_count{cluster=\"dev\"} 2\n")
                 .doesNotContain(
                         "member=\"dev-2\"} 8192", "NOSPACE\",cluster=\"dev\",member=\"dev-3");
     }
 
-    /// etcd calls a member `default` that was given no name.
+    /// etcd names a member `default` if it was given no name.
     @Test
-    void membersOfOneNameAreToldApartByTheirIds() throws Exception {
+    void labelsMembersWithTheSameNameById() throws Exception {
         var known = KnownCluster.in(root, "dev");
         var whole = known.whole();
         var members =
@@ -110,7 +111,7 @@ class MetricsServerTest {
                         .toList();
         var list = new Membership(7, 2, true, members);
         var view = new ClusterView(whole.at(), Optional.of(list), whole.hosts());
-        numbers.begin(known.home()).looked(known.spec(), view, Duration.ofMillis(3));
+        metrics.begin(known.home()).looked(known.spec(), view, Duration.ofMillis(3));
 
         var healthy = "quorate_member_healthy{cluster=\"dev\",member=\"%s\"} 1.0\n";
         assertThat(scrape())
@@ -121,9 +122,9 @@ class MetricsServerTest {
     }
 
     @Test
-    void tellsOperationsOfTheJournalByKindAndResult() throws Exception {
+    void countsOperationsByKindAndResult() throws Exception {
         var known = KnownCluster.in(root, "dev");
-        numbers.begin(known.home()).read(known.operations());
+        metrics.begin(known.home()).read(known.operations());
 
         assertThat(scrape())
                 .contains(
@@ -139,12 +140,12 @@ class MetricsServerTest {
     }
 
     @Test
-    void tellsHowSafeTheHistoryIs() throws Exception {
+    void reportsBackupAndRecoveryMetrics() throws Exception {
         var known = KnownCluster.in(root, "dev").withBackup();
-        numbers.archives(_ -> Optional.of(KnownCluster.archive()));
-        var told = numbers.begin(known.home());
-        told.looked(known.spec(), known.whole(), Duration.ofMillis(3));
-        told.asked(new StoreProbeResult(false, Optional.of(Duration.ofMillis(-2500))));
+        metrics.archives(_ -> Optional.of(KnownCluster.archive()));
+        var collector = metrics.begin(known.home());
+        collector.looked(known.spec(), known.whole(), Duration.ofMillis(3));
+        collector.storeProbed(new StoreProbeResult(false, Optional.of(Duration.ofMillis(-2500))));
 
         assertThat(scrape())
                 .contains(
@@ -163,23 +164,72 @@ class MetricsServerTest {
                         "quorate_drill_last_passed{cluster=\"dev\"} 0.0\n",
                         "quorate_drill_last_success_timestamp_seconds{cluster=\"dev\"} "
                                 + seconds("2026-02-22T02:00:00Z"),
-                        "quorate_restore_window_end_timestamp_seconds{cluster=\"dev\"} "
+                        "quorate_recovery_window_end_timestamp_seconds{cluster=\"dev\"} "
                                 + seconds("2026-03-01T11:59:58Z"),
-                        "quorate_autopilot_enabled{cluster=\"dev\"} 1.0\n");
+                        "quorate_auto_repair_enabled{cluster=\"dev\"} 1.0\n");
 
         known.home()
                 .writeOrders(
                         new Suspensions(
-                                Optional.of(new Pause("a look", "ops", KnownCluster.NOW)),
+                                Optional.of(new Pause("maintenance", "ops", KnownCluster.NOW)),
                                 Map.of()));
 
-        assertThat(scrape()).contains("quorate_autopilot_enabled{cluster=\"dev\"} 0.0\n");
+        assertThat(scrape()).contains("quorate_auto_repair_enabled{cluster=\"dev\"} 0.0\n");
     }
 
     @Test
-    void aStoreThatHangsIsNotUp() throws Exception {
+    void exportsTheRpoAndTheConditionThatFollowsFromIt() throws Exception {
+        var known = KnownCluster.in(root, "dev").withBackup();
+        metrics.begin(known.home()).looked(known.spec(), known.whole(), Duration.ofMillis(3));
+        assertThat(scrape())
+                .contains(
+                        "quorate_rpo_seconds{cluster=\"dev\"} 2.0\n",
+                        condition("critical", "RpoMissed", 0));
+        now = now.plusSeconds(60);
+        assertThat(scrape())
+                .contains(
+                        "quorate_rpo_seconds{cluster=\"dev\"} 62.0\n",
+                        condition("critical", "RpoMissed", 1),
+                        health("critical", 1));
+    }
+
+    @Test
+    void exportsConditionsAndTheVerdict() throws Exception {
+        var known = KnownCluster.in(root, "dev").withBackup();
+        var collector = metrics.begin(known.home());
+        collector.looked(known.spec(), known.view(2), Duration.ofMillis(3));
+        assertThat(scrape())
+                .contains(
+                        condition("degraded", "MemberUnhealthy", 1),
+                        condition("degraded", "NoFailureTolerance", 1),
+                        condition("degraded", "Alarm", 1),
+                        condition("warning", "DrillFailed", 1),
+                        condition("critical", "QuorumLost", 0),
+                        health("degraded", 1),
+                        health("critical", 0));
+        collector.looked(known.spec(), known.view(1), Duration.ofMillis(3));
+        assertThat(scrape())
+                .contains(
+                        condition("critical", "QuorumLost", 1),
+                        condition("degraded", "NoFailureTolerance", 0),
+                        health("degraded", 0),
+                        health("critical", 1));
+    }
+
+    private static String condition(String severity, String type, int value) {
+        return "quorate_cluster_condition{cluster=\"dev\",severity=\"%s\",type=\"%s\"} %d.0\n"
+                .formatted(severity, type, value);
+    }
+
+    private static String health(String verdict, int value) {
+        return "quorate_cluster_health{cluster=\"dev\",health=\"%s\"} %d.0\n"
+                .formatted(verdict, value);
+    }
+
+    @Test
+    void reportsAHungStoreAsDown() throws Exception {
         var known = KnownCluster.in(root, "dev");
-        numbers.begin(known.home()).asked(new StoreProbeResult(true, Optional.empty()));
+        metrics.begin(known.home()).storeProbed(new StoreProbeResult(true, Optional.empty()));
         assertThat(scrape()).contains("quorate_repo_up{cluster=\"dev\"} 1.0\n");
 
         now = now.plus(Duration.ofMinutes(4));
@@ -188,7 +238,7 @@ class MetricsServerTest {
     }
 
     @Test
-    void aSuspectSnapshotIsAnAttemptAndNoSuccess() throws Exception {
+    void suspectSnapshotCountsAsAnAttemptButNotAsASuccess() throws Exception {
         var known = KnownCluster.in(root, "dev").withBackup();
         var record = known.home().directory().resolve("records/last-backup.json");
         Files.writeString(
@@ -200,7 +250,7 @@ class MetricsServerTest {
                  "store": "file:///store", "level": "structure", "elsewhere": []}
                 """
                         .formatted(Files.readString(record)));
-        numbers.begin(known.home());
+        metrics.begin(known.home());
 
         assertThat(scrape())
                 .contains(
@@ -212,58 +262,58 @@ class MetricsServerTest {
                                 + seconds("2026-03-01T11:55:00Z"));
     }
 
-    /// As the exposition writes large numbers.
+    /// Formats a timestamp as the exposition format does.
     private static String seconds(String time) {
         return Double.toString((double) Instant.parse(time).getEpochSecond());
     }
 
     @Test
-    void leavesOutWhatIsNotKnownAndWhatIsGone() throws Exception {
-        numbers.begin(KnownCluster.in(root, "dev").home());
+    void omitsUnknownValuesAndRemovedClusters() throws Exception {
+        metrics.begin(KnownCluster.in(root, "dev").home());
 
         assertThat(scrape())
-                .contains("quorate_cluster_rounds_failed_total{cluster=\"dev\"} 0.0")
+                .contains("quorate_reconcile_errors_total{cluster=\"dev\"} 0.0")
                 .doesNotContain("quorate_cluster_up", "quorate_backup", "quorate_archive");
 
-        numbers.end("dev");
+        metrics.end("dev");
 
         assertThat(scrape()).contains("quorate_daemon_clusters 0.0").doesNotContain("\"dev\"");
     }
 
     @Test
-    void isReadyOnceItWatchesAndHasLookedEverywhere() throws Exception {
+    void isReadyOnceActiveAndAllClustersWereProbed() throws Exception {
         assertThat(Scrape.get(server, "/healthz").statusCode()).isEqualTo(200);
         var standingBy = Scrape.get(server, "/readyz");
         assertThat(standingBy.statusCode()).isEqualTo(503);
         assertThat(standingBy.body()).contains("standing by");
 
-        numbers.turned(true);
+        metrics.heartbeat(true);
         var known = KnownCluster.in(root, "dev");
-        var told = numbers.begin(known.home());
+        var collector = metrics.begin(known.home());
         var early = Scrape.get(server, "/readyz");
         assertThat(early.statusCode()).isEqualTo(503);
-        assertThat(early.body()).contains("not yet looked at: dev");
+        assertThat(early.body()).contains("not probed yet: dev");
 
-        told.looked(known.spec(), known.view(0), Duration.ofMillis(3));
+        collector.looked(known.spec(), known.view(0), Duration.ofMillis(3));
         assertThat(Scrape.get(server, "/readyz").statusCode()).isEqualTo(200);
     }
 
     @Test
-    void isNotAliveWhenItsMainLoopHangs() throws Exception {
-        numbers.turned(true);
+    void failsLivenessWhenTheMainLoopHangs() throws Exception {
+        metrics.heartbeat(true);
         now = now.plusSeconds(31);
 
         var health = Scrape.get(server, "/healthz");
         assertThat(health.statusCode()).isEqualTo(503);
-        assertThat(health.body()).contains("31 s");
+        assertThat(health.body()).contains("31s");
         assertThat(Scrape.get(server, "/readyz").statusCode()).isEqualTo(503);
 
-        numbers.turned(true);
+        metrics.heartbeat(true);
         assertThat(Scrape.get(server, "/healthz").statusCode()).isEqualTo(200);
     }
 
     @Test
-    void answersOnlyWhatIsAskedRightly() throws Exception {
+    void rejectsUnknownPathsAndMethods() throws Exception {
         assertThat(Scrape.get(server, "/metrics/more").statusCode()).isEqualTo(404);
         assertThat(Scrape.get(server, "/").body()).contains("/metrics");
         assertThat(Scrape.ask(server, "/metrics", "POST").statusCode()).isEqualTo(405);

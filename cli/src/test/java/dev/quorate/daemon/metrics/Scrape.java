@@ -8,7 +8,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 
-/// Asks a server of numbers as a stranger would.
+/// An HTTP client for the metrics server.
 final class Scrape {
     private Scrape() {}
 

@@ -1,7 +1,10 @@
-package dev.quorate.app.status;
+package dev.quorate.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.app.ResultJson;
+import dev.quorate.app.status.ClusterStatus;
+import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.RepositorySummary;
@@ -19,14 +22,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// What is told of how safe a cluster is.
+/// Tests how `cluster status` reports backups, archiving and the recovery window.
 class RecoveryStatusTest {
     @TempDir private Path directory;
 
-    /// After a loss of keys each hourly snapshot is suspect, and a restore passes it over.
+    /// After a mass deletion every hourly snapshot is suspect, and a restore skips it.
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void onlyWhatARestoreWouldTakeCountsTowardsTheObjective(boolean suspect) throws Exception {
+    void suspectSnapshotsDoNotCountTowardTheRpo(boolean suspect) throws Exception {
         var shell = new Shell(directory.resolve("home"));
         shell.found("dev");
         try (var cluster = shell.environment().app().clusters().open("dev")) {
@@ -49,23 +52,28 @@ class RecoveryStatusTest {
                     """
                             .formatted(newest, suspect, good));
 
-            var protection = RecoveryStatus.of(cluster, newest.plus(Duration.ofMinutes(5)));
+            var recovery = RecoveryStatus.of(cluster, newest.plus(Duration.ofMinutes(5)));
 
-            assertThat(protection.objectiveMissed()).isEqualTo(suspect);
-            assertThat(protection.restorable()).contains("revision " + (suspect ? 30 : 41));
-            assertThat(protection.lines().getFirst())
-                    .startsWith("Protect  last backup " + (suspect ? "5h" : "5m"));
+            assertThat(recovery.objectiveMissed()).isEqualTo(suspect);
+            assertThat(recovery.restorable()).contains("revision " + (suspect ? 30 : 41));
+            assertThat(recovery.rpo()).isEqualTo(Duration.ofMinutes(suspect ? 305 : 5));
+            assertThat(
+                            StatusView.backups(
+                                    new ClusterStatus.BackupTarget("s3://etcd-backups", true),
+                                    recovery))
+                    .startsWith(
+                            "s3://etcd-backups/dev, encrypted; last " + (suspect ? "5h" : "5m"));
         }
     }
 
-    /// One that begins while the store is away does not know where to go on.
+    /// An archiver that starts during a store outage does not know where to resume.
     @Test
-    void anArchiverThatWaitsForTheStoreArchivesNothing() throws Exception {
+    void archiverThatWaitsForTheStoreIsFailing() throws Exception {
         var shell = new Shell(directory.resolve("home"));
         shell.found("dev");
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             var now = cluster.record().createdAt();
-            var note =
+            var heartbeat =
                     new ArchiverHeartbeat(
                             1,
                             now,
@@ -82,66 +90,61 @@ class RecoveryStatusTest {
                             false,
                             "the store does not answer");
 
-            var protection =
+            var recovery =
                     new RecoveryStatus(
                             cluster.spec(),
                             now,
                             true,
                             Optional.empty(),
                             Optional.empty(),
-                            Optional.of(note),
+                            Optional.of(heartbeat),
                             List.of(),
                             Optional.empty(),
                             now);
 
-            assertThat(protection.document().line()).contains("\"archiving\":false");
-            assertThat(protection.lines())
-                    .contains(
-                            "Archive  revision 41, nothing is archived now: the store does not"
-                                    + " answer");
+            assertThat(ResultJson.mapper().writeValueAsString(recovery))
+                    .contains("\"archiving\":false");
+            assertThat(StatusView.archiving(recovery)).contains("FAILING (revision 41)");
+            assertThat(recovery.archiveProblem()).contains("the store does not answer");
         }
     }
 
     @Test
-    void whatRetentionRemovedIsNoGap() throws Exception {
+    void revisionsRemovedByRetentionAreNotGaps() throws Exception {
         var shell = new Shell(directory.resolve("home"));
         shell.found("dev");
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             var now = cluster.record().createdAt();
-            var holes =
+            var gaps =
                     List.of(
                             new RepositorySummary.Hole(5, 9, List.of(Gap.RETENTION)),
-                            new RepositorySummary.Hole(20, 29, List.of("the store was away")),
+                            new RepositorySummary.Hole(20, 29, List.of("store outage")),
                             new RepositorySummary.Hole(40, 49, List.of()));
-            var survey =
+            var summary =
                     new RepositorySummary(
                             1,
                             now,
                             Optional.empty(),
-                            Optional.of(new RepositorySummary.Window(now, now, 1, 90, holes)),
+                            Optional.of(new RepositorySummary.Window(now, now, 1, 90, gaps)),
                             List.of(),
                             0,
                             Optional.empty(),
                             false,
                             "file:///store");
 
-            var protection =
+            var recovery =
                     new RecoveryStatus(
                             cluster.spec(),
                             now,
                             true,
                             Optional.empty(),
-                            Optional.of(survey),
+                            Optional.of(summary),
                             Optional.empty(),
                             List.of(),
                             Optional.empty(),
                             now);
 
-            assertThat(protection.lines())
-                    .filteredOn(line -> line.startsWith("Window"))
-                    .singleElement()
-                    .asString()
-                    .endsWith(", 2 gaps");
+            assertThat(StatusView.recovery(recovery)).contains(", 2 gaps in the archive");
         }
     }
 }

@@ -1,0 +1,167 @@
+package dev.quorate.app.automation;
+
+import dev.quorate.OperatorException;
+import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.backup.archiver.ArchiveSettings;
+import dev.quorate.backup.archiver.ClusterArchiver;
+import dev.quorate.backup.archiver.ClusterArchiver.Place;
+import dev.quorate.backup.archiver.SpoolBacklog;
+import dev.quorate.backup.status.ArchiverHeartbeat;
+import dev.quorate.backup.status.ArchiverStatus;
+import dev.quorate.backup.status.SpoolState;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.spec.ClusterSpec.FlushSettings;
+import dev.quorate.manager.state.file.FileClusterState;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.util.function.BooleanSupplier;
+
+/// Archives the changes of one cluster on behalf of the daemon.
+///
+/// @param stopping whether to abandon the upload of a backlog
+public record ArchivingService(
+        AutomationService automation, FileClusterState state, BooleanSupplier stopping) {
+    private static final Logger LOG = LoggerFactory.getLogger(ArchivingService.class);
+
+    /// An archiver and its connections to the cluster and the backup store.
+    public static final class Session implements AutoCloseable {
+        private final ClusterStore store;
+        private final ClusterArchiver archiver;
+
+        private Session(ClusterStore store, ClusterArchiver archiver) {
+            this.store = store;
+            this.archiver = archiver;
+        }
+
+        /// Archives until [#stop] is called.
+        public void run() throws IOException, InterruptedException {
+            archiver.archiver().run();
+        }
+
+        public void stop() {
+            archiver.archiver().stop();
+        }
+
+        public ArchiverStatus status() {
+            return archiver.archiver().status();
+        }
+
+        @Override
+        public void close() {
+            try (store) {
+                archiver.close();
+            }
+        }
+    }
+
+    /// Prepares an archiver. If the cluster is unavailable, spooled segments are uploaded before
+    /// the error is thrown.
+    public Session open(Cluster cluster, FlushSettings flush)
+            throws IOException, InterruptedException {
+        automation.watch().check();
+        var store = ClusterStore.open(automation.directory(), cluster);
+        var opened = false;
+        try {
+            var place =
+                    new Place(
+                            store.store(),
+                            store.address(),
+                            automation.jobs().toolVersion(),
+                            ClusterReconciler.PERSON,
+                            automation.watch()::check,
+                            automation.clock());
+            var archiver =
+                    ClusterArchiver.of(
+                            cluster,
+                            place,
+                            ArchiveSettings.DEFAULT.withFlush(
+                                    flush.flushEvery(), flush.flushBytes()));
+            opened = true;
+            return new Session(store, archiver);
+        } catch (OperatorException unavailable) {
+            try {
+                uploadBacklog(cluster);
+            } catch (OperatorException | IOException e) {
+                unavailable.addSuppressed(e);
+            }
+            throw unavailable;
+        } finally {
+            if (!opened) {
+                store.close();
+            }
+        }
+    }
+
+    /// Uploads the segments that an earlier archiver left in the spool. It needs no member.
+    public void uploadBacklog(Cluster cluster) throws IOException, InterruptedException {
+        if (SpoolState.of(state).segments() == 0) {
+            return;
+        }
+        var uploaded = 0;
+        try (var store = ClusterStore.open(automation.directory(), cluster)) {
+            if (retired() && !ownsRepository(cluster, store)) {
+                return;
+            }
+            var backlog =
+                    SpoolBacklog.of(
+                            cluster,
+                            store.store(),
+                            store.address(),
+                            automation.watch()::check,
+                            automation.clock().instant());
+            while (!stopping.getAsBoolean() && backlog.next()) {
+                uploaded++;
+            }
+        }
+        if (uploaded > 0) {
+            LOG.atInfo()
+                    .addKeyValue("cluster", state.name())
+                    .addKeyValue("segments", uploaded)
+                    .log("uploaded the segments left by the previous archiver");
+            scanRepository(cluster);
+        }
+    }
+
+    /// Returns whether the cluster's name now belongs to another cluster.
+    private boolean retired() {
+        return automation
+                .directory()
+                .cluster(state.name())
+                .filter(current -> current.directory().equals(state.directory()))
+                .isEmpty();
+    }
+
+    /// Checks the repository's signer. A repository without a snapshot of this cluster may belong
+    /// to the next cluster of the same name, and segments alone cannot be restored.
+    private static boolean ownsRepository(Cluster cluster, ClusterStore store) throws IOException {
+        var key = cluster.pki().signer().verifyingKey();
+        return store.backups().namedSigner().filter(key::equals).isPresent();
+    }
+
+    /// Refreshes the repository summary in the state directory. Failures are only logged.
+    public void scanRepository(Cluster cluster) throws InterruptedException {
+        try {
+            automation.jobs().survey().make(cluster);
+        } catch (OperatorException | IOException e) {
+            LOG.atDebug().log("cannot scan the repository of {}", state.name(), e);
+        }
+    }
+
+    /// Publishes the archiver's progress to other processes.
+    public void writeHeartbeat(ArchiverStatus status) throws IOException {
+        ArchiverHeartbeat.write(state, status, automation.clock().instant());
+    }
+
+    /// Publishes why no archiver is running.
+    public void recordFailure(String problem) {
+        try {
+            ArchiverHeartbeat.trouble(state, problem, automation.clock().instant());
+        } catch (IOException e) {
+            LOG.debug("cannot record the archiver's failure", e);
+        }
+    }
+}

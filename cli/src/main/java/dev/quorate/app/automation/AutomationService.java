@@ -1,0 +1,184 @@
+package dev.quorate.app.automation;
+
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.jobs.DaemonJobs;
+import dev.quorate.backup.schedule.JobRun;
+import dev.quorate.backup.schedule.JobType;
+import dev.quorate.backup.schedule.Schedule;
+import dev.quorate.backup.schedule.ScheduleRecords;
+import dev.quorate.backup.schedule.ScheduleRunner;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.control.ReconcileListener;
+import dev.quorate.manager.host.local.LocalHost;
+import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.file.FileClusterState;
+import dev.quorate.manager.state.file.StateDirectory;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.Optional;
+
+/// Performs the daemon's work on the clusters of a state directory.
+///
+/// @param watch checked before each change, so that a daemon that lost its lock changes nothing
+public record AutomationService(
+        StateDirectory directory,
+        ClusterReconciler.Watch watch,
+        DaemonJobs jobs,
+        InstantSource clock) {
+    private static final Logger LOG = LoggerFactory.getLogger(AutomationService.class);
+
+    /// Opens a cluster. The caller closes it.
+    public Cluster open(FileClusterState state) throws IOException {
+        return Cluster.open(directory, state, clock);
+    }
+
+    /// Starts automatic repair of a cluster. The caller closes the session.
+    public ReconcileSession reconcile(
+            FileClusterState state, ReconcileListener listener, ClusterReconciler.Binaries binaries)
+            throws IOException {
+        var cluster = open(state);
+        return new ReconcileSession(
+                ClusterReconciler.over(
+                        cluster.context(),
+                        new ClusterWatch(watch, jobs, cluster, listener),
+                        binaries));
+    }
+
+    private record ClusterWatch(
+            ClusterReconciler.Watch daemon,
+            DaemonJobs jobs,
+            Cluster cluster,
+            ReconcileListener listener)
+            implements ClusterReconciler.Watch {
+        @Override
+        public void check() throws IOException {
+            daemon.check();
+        }
+
+        @Override
+        public boolean stopping() {
+            return daemon.stopping();
+        }
+
+        @Override
+        public int clusters() {
+            return daemon.clusters();
+        }
+
+        @Override
+        public String kept() throws IOException {
+            return jobs.kept().of(cluster);
+        }
+    }
+
+    /// Returns a job's schedule, or empty if the job is not to run for this cluster.
+    public Optional<Schedule> schedule(FileClusterState state, JobType type) throws IOException {
+        if (!jobs.works().containsKey(type) || state.record().state() != State.ACTIVE) {
+            return Optional.empty();
+        }
+        try (var cluster = open(state)) {
+            return new ScheduleRecords(state).schedule(type, cluster.spec());
+        }
+    }
+
+    /// Runs a job if it is due, logs the result and rescans the repository.
+    public void runIfDue(Cluster cluster, JobType type) throws IOException, InterruptedException {
+        var job = jobs.works().get(type);
+        if (job == null) {
+            return;
+        }
+        var due =
+                new ScheduleRunner(cluster, type, job, ClusterReconciler.PERSON, clock).runIfDue();
+        if (due.isEmpty()) {
+            return;
+        }
+        var run = due.get();
+        var succeeded = run.result().equals(JobRun.SUCCEEDED);
+        (succeeded ? LOG.atInfo() : LOG.atWarn())
+                .addKeyValue("cluster", cluster.name())
+                .addKeyValue("job", run.kind())
+                .addKeyValue("scheduled", run.slot())
+                .addKeyValue("reason", run.reason())
+                .log("job {}: {}", run.result(), run.note());
+        if (succeeded || run.result().equals(JobRun.WARNING)) {
+            try {
+                jobs.survey().make(cluster);
+            } catch (OperatorException | IOException e) {
+                LOG.atWarn()
+                        .addKeyValue("cluster", cluster.name())
+                        .log("cannot scan the repository: {}", e.getMessage());
+            }
+        }
+    }
+
+    /// Renews the certificates that are due, unless automatic repair is paused. Failures are
+    /// logged.
+    public void renewCertificates(FileClusterState state) throws InterruptedException {
+        try (var cluster = open(state)) {
+            if (cluster.record().state() == State.ACTIVE && state.orders().pause().isEmpty()) {
+                watch.check();
+                jobs.renewals().renew(cluster);
+            }
+        } catch (OperatorException e) {
+            if (e.failure() != Failure.BUSY) {
+                LOG.atWarn()
+                        .addKeyValue("cluster", state.name())
+                        .addKeyValue("next", e.remedy())
+                        .log("cannot renew certificates: {}", e.problem());
+            }
+        } catch (IOException | RuntimeException e) {
+            LOG.atWarn()
+                    .addKeyValue("cluster", state.name())
+                    .setCause(e)
+                    .log("cannot check certificates: {}", e.getMessage());
+        }
+    }
+
+    /// Checks that the backup store is readable and that the repository belongs to this cluster.
+    public StoreProbeResult probeStore(FileClusterState state) {
+        try (var cluster = open(state);
+                var store = ClusterStore.open(directory, cluster)) {
+            store.backups()
+                    .refuseOthers(cluster.record().uid(), cluster.pki().signer().verifyingKey());
+            return new StoreProbeResult(true, store.store().clockAhead());
+        } catch (OperatorException | IOException e) {
+            LOG.atDebug().log("cannot reach the backup store of {}", state.name(), e);
+            return StoreProbeResult.UNREACHABLE;
+        }
+    }
+
+    /// Rotates the logs of all members. Otherwise etcd's warnings about a slow disk would
+    /// eventually fill that disk.
+    public void rotateLogs() {
+        try {
+            for (var name : directory.clusters()) {
+                directory.cluster(name).ifPresent(this::rotateLogs);
+            }
+        } catch (IOException | RuntimeException e) {
+            LOG.atDebug().log("cannot list clusters", e);
+        }
+    }
+
+    private void rotateLogs(FileClusterState state) {
+        try {
+            var spec = new SpecReader(directory.store()).readOwn(state.specFile()).orThrow();
+            var machine = new LocalHost(directory.root(), clock);
+            for (var host : spec.hosts()) {
+                watch.check();
+                machine.shortenLog(host);
+            }
+        } catch (IOException | RuntimeException e) {
+            LOG.atWarn()
+                    .addKeyValue("cluster", state.name())
+                    .log("cannot rotate member logs: {}", String.valueOf(e));
+        }
+    }
+}

@@ -1,0 +1,54 @@
+package dev.quorate.app.status;
+
+import dev.quorate.manager.spec.ClusterSpec;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/// The result of `cluster status`.
+///
+/// @param mode always `managed`
+/// @param clusterId empty if no member returned the member list
+/// @param lineage the lineage that a backup taken now would belong to
+/// @param conditions most severe first
+/// @param leader the leader's member ID
+/// @param revision 0 if no member responded
+/// @param confirmed whether the member list was confirmed by a linearizable read
+/// @param operation the operation that holds the cluster lock
+/// @param next the commands that the operator should run next, one per line
+public record ClusterStatus(
+        String name,
+        String mode,
+        boolean reachable,
+        String clusterId,
+        Optional<String> lineage,
+        Health health,
+        List<Condition> conditions,
+        QuorumStatus quorum,
+        Optional<String> leader,
+        long revision,
+        boolean confirmed,
+        List<MemberStatus> members,
+        BackupTarget backup,
+        RecoveryStatus protection,
+        Certificates certs,
+        Optional<RunningOperation> operation,
+        RemediationStatus automation,
+        Optional<String> next) {
+    /// The quorum arithmetic. `tolerate` is negative if quorum is lost.
+    public record QuorumStatus(int voters, int healthy, int need, int tolerate) {}
+
+    /// The address of the backup store, and whether new backups are encrypted.
+    public record BackupTarget(String store, boolean encrypted) {}
+
+    /// The earliest expiry among the cluster's certificates in the state directory.
+    public record Certificates(Optional<String> earliestExpiry) {}
+
+    /// An operation in progress, and the user and process that run it.
+    public record RunningOperation(String command, String user, Instant since, long pid) {}
+
+    public ClusterSpec spec() {
+        return protection.spec();
+    }
+}

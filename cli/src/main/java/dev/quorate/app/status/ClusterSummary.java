@@ -1,0 +1,18 @@
+package dev.quorate.app.status;
+
+import java.util.Optional;
+
+/// One row of `cluster list`. Unknown values are empty.
+///
+/// @param health the [Health] of an active cluster, otherwise its lifecycle state
+public record ClusterSummary(
+        String name,
+        String health,
+        Optional<Integer> members,
+        Optional<String> version,
+        Optional<Long> revision) {
+    /// Returns whether the cluster's files in the state directory could be read.
+    public boolean readable() {
+        return version.isPresent();
+    }
+}

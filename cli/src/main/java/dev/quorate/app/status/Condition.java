@@ -1,0 +1,92 @@
+package dev.quorate.app.status;
+
+import com.fasterxml.jackson.annotation.JsonValue;
+
+import java.time.Instant;
+import java.util.Locale;
+import java.util.Optional;
+
+/// One finding about a cluster. The verdict, the exit code and the health metrics are all derived
+/// from the list of conditions.
+///
+/// @param since when the condition began; empty if that was not recorded
+/// @param remedy the commands to run, one per line
+public record Condition(
+        Type type,
+        Severity severity,
+        String message,
+        Optional<Instant> since,
+        Optional<String> remedy) {
+    /// The impact of a condition, in ascending order. Only the last two change the verdict.
+    public enum Severity {
+        INFO,
+        WARNING,
+        DEGRADED,
+        CRITICAL;
+
+        @JsonValue
+        public String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /// The kind of a condition. Conditions are reported in this order.
+    public enum Type {
+        UNREACHABLE("Unreachable", Severity.CRITICAL),
+        QUORUM_LOST("QuorumLost", Severity.CRITICAL),
+        RPO_MISSED("RpoMissed", Severity.CRITICAL),
+        RTO_MISSED("RtoMissed", Severity.CRITICAL),
+        LIFECYCLE_INCOMPLETE("LifecycleIncomplete", Severity.DEGRADED),
+        ALARM("Alarm", Severity.DEGRADED),
+        MEMBER_UNHEALTHY("MemberUnhealthy", Severity.DEGRADED),
+        MEMBERS_MISSING("MembersMissing", Severity.DEGRADED),
+        NO_FAILURE_TOLERANCE("NoFailureTolerance", Severity.DEGRADED),
+        JOB_FAILING("JobFailing", Severity.WARNING),
+        ARCHIVE_FAILING("ArchiveFailing", Severity.WARNING),
+        DRILL_FAILED("DrillFailed", Severity.WARNING),
+        CERTIFICATE_EXPIRING("CertificateExpiring", Severity.WARNING),
+        DAEMON_NOT_RUNNING("DaemonNotRunning", Severity.WARNING),
+        REPAIR_PAUSED("RepairPaused", Severity.INFO),
+        MEMBER_IN_MAINTENANCE("MemberInMaintenance", Severity.INFO);
+
+        private final String text;
+        private final Severity severity;
+
+        Type(String text, Severity severity) {
+            this.text = text;
+            this.severity = severity;
+        }
+
+        /// Returns the name used in JSON and in metric labels.
+        @JsonValue
+        public String text() {
+            return text;
+        }
+
+        public Severity severity() {
+            return severity;
+        }
+    }
+
+    static Condition of(Type type, String message) {
+        return new Condition(type, type.severity(), message, Optional.empty(), Optional.empty());
+    }
+
+    Condition withSince(Instant start) {
+        return new Condition(type, severity, message, Optional.of(start), remedy);
+    }
+
+    /// Returns a copy with this remedy, or with none if `commands` is empty.
+    Condition withRemedy(String commands) {
+        return new Condition(
+                type,
+                severity,
+                message,
+                since,
+                Optional.of(commands).filter(text -> !text.isEmpty()));
+    }
+
+    public boolean affectsHealth() {
+        return severity == Severity.DEGRADED || severity == Severity.CRITICAL;
+    }
+}

@@ -1,0 +1,226 @@
+package dev.quorate.cli.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.app.ResultJson;
+import dev.quorate.cli.Main;
+import dev.quorate.cli.Shell;
+import dev.quorate.cli.command.Environment;
+import dev.quorate.cli.startup.TrainingCluster;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.local.FreePorts;
+import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.state.ClusterRecord.State;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import tools.jackson.databind.JsonNode;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+
+/// Tests `cluster status` against stub members.
+class ClusterStatusCommandTest {
+    private static final String NAME = TrainingCluster.NAME;
+
+    @TempDir private Path directory;
+
+    private Shell shell;
+    private TrainingCluster members;
+
+    @BeforeEach
+    void startThreeMembers() throws IOException {
+        shell = new Shell(directory.resolve("home"));
+        members = TrainingCluster.serve(shell.environment(), 3);
+        try (var cluster = open()) {
+            for (var host : cluster.spec().hosts()) {
+                var wal = Files.createDirectories(host.dataDir().resolve("member/wal"));
+                Files.createFile(wal.resolve("0000000000000000-0000000000000000.wal"));
+            }
+        }
+    }
+
+    @AfterEach
+    void stopMembers() throws IOException {
+        members.close();
+    }
+
+    private Cluster open() throws IOException {
+        return shell.environment().app().clusters().open(NAME);
+    }
+
+    /// Points the last `count` hosts at client ports on which nothing listens.
+    private void disconnect(int count) throws IOException {
+        try (var cluster = open()) {
+            var spec = cluster.spec();
+            var hosts = new ArrayList<>(spec.hosts());
+            var ports =
+                    FreePorts.of(shell.home())
+                            .choose(count, LocalClusterSpec.portsOf(List.of(spec)));
+            for (int i = 0; i < count; i++) {
+                var host = hosts.get(2 - i);
+                hosts.set(
+                        2 - i,
+                        new HostSpec(
+                                host.name(),
+                                host.address(),
+                                host.zone(),
+                                host.local(),
+                                ports.get(i).client(),
+                                host.peerPort(),
+                                host.dataDir()));
+            }
+            cluster.write(spec.withHosts(hosts));
+        }
+    }
+
+    /// Checks that the text, the JSON and the exit code agree, and returns the JSON.
+    private JsonNode expectVerdict(String verdict, int exitCode, String conditionType) {
+        var text = shell.type("cluster", "status", NAME, "--deadline", "20s");
+        var json = shell.type("cluster", "status", NAME, "--deadline", "20s", "-o", "json");
+        var status = ResultJson.mapper().readTree(json.out());
+
+        assertThat(text.out()).contains("\nStatus     " + verdict);
+        assertThat(text.exit()).as(text.out()).isEqualTo(exitCode);
+        assertThat(json.exit()).isEqualTo(exitCode);
+        assertThat(status.path("health").asString()).isEqualTo(verdict);
+        assertThat(
+                        status.path("conditions")
+                                .valueStream()
+                                .map(condition -> condition.path("type").asString()))
+                .contains(conditionType);
+        return status;
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0, HEALTHY, 0, DaemonNotRunning",
+        "1, DEGRADED, 3, MemberUnhealthy",
+        "2, CRITICAL, 4, QuorumLost",
+        "3, UNKNOWN, 10, Unreachable"
+    })
+    void verdictAndExitCodeFollowTheNumberOfFailedMembers(
+            int failed, String verdict, int exitCode, String conditionType) throws IOException {
+        disconnect(failed);
+
+        expectVerdict(verdict, exitCode, conditionType);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0, CRITICAL, 4, RpoMissed",
+        "1, CRITICAL, 4, RpoMissed",
+        "3, UNKNOWN, 10, Unreachable"
+    })
+    void missedRpoIsCriticalUnlessNoMemberResponds(
+            int failed, String verdict, int exitCode, String conditionType) throws IOException {
+        disconnect(failed);
+        try (var cluster = open()) {
+            var spec = cluster.state().specFile();
+            Files.writeString(spec, Files.readString(spec) + "  objectives: {rpo: 1h}\n");
+        }
+        shell = new Shell(shell.home(), InstantSource.offset(shell.clock(), Duration.ofHours(2)));
+
+        var status = expectVerdict(verdict, exitCode, conditionType);
+
+        assertThat(status.path("protection").path("rpoSeconds").asDouble())
+                .isBetween(7200.0, 7500.0);
+        assertThat(
+                        status.path("conditions")
+                                .valueStream()
+                                .filter(condition ->
+                                        condition.path("type").asString().equals("RpoMissed")))
+                .singleElement()
+                .satisfies(condition -> {
+                    assertThat(condition.path("severity").asString()).isEqualTo("critical");
+                    assertThat(condition.path("since").asString()).endsWith("Z");
+                    assertThat(condition.path("remedy").asString()).isEqualTo("quorate daemon run");
+                });
+    }
+
+    @Test
+    void unfinishedDestructionIsDegraded() throws IOException {
+        try (var cluster = open()) {
+            cluster.state().write(cluster.record().in(State.DESTROYING));
+        }
+
+        var status = expectVerdict("DEGRADED", 3, "LifecycleIncomplete");
+
+        assertThat(status.path("next").asString()).startsWith("quorate cluster destroy " + NAME);
+    }
+
+    @Test
+    void jsonHasTheDocumentedFields() {
+        var status = expectVerdict("HEALTHY", 0, "DaemonNotRunning");
+
+        assertThat(status.propertyNames())
+                .containsExactly(
+                        "name",
+                        "mode",
+                        "reachable",
+                        "clusterId",
+                        "lineage",
+                        "health",
+                        "conditions",
+                        "quorum",
+                        "leader",
+                        "revision",
+                        "confirmed",
+                        "members",
+                        "backup",
+                        "protection",
+                        "certs",
+                        "operation",
+                        "automation",
+                        "next");
+        assertThat(status.path("conditions").path(0).propertyNames())
+                .containsExactly("type", "severity", "message", "since", "remedy");
+        assertThat(status.path("mode").asString()).isEqualTo("managed");
+        assertThat(status.path("backup").path("store").asString())
+                .isEqualTo("file://" + shell.home().resolve("store"));
+        assertThat(
+                        status.path("members")
+                                .valueStream()
+                                .map(member -> member.path("role").asString()))
+                .containsExactlyInAnyOrder("leader", "follower", "follower");
+    }
+
+    @Test
+    void colorsTheVerdictOnlyOnATerminalWithoutNoColor() throws IOException {
+        assertThat(status(true, "")).contains("Status     \033[1;32mHEALTHY\033[0m");
+        assertThat(status(true, "1")).contains("Status     HEALTHY").doesNotContain("\033");
+        assertThat(status(false, "")).contains("Status     HEALTHY").doesNotContain("\033");
+
+        disconnect(1);
+
+        assertThat(status(true, "")).contains("Status     \033[1;33mDEGRADED\033[0m: ");
+    }
+
+    private String status(boolean terminal, String noColor) {
+        var base = shell.environment();
+        var variables = new HashMap<>(base.variables());
+        variables.put("NO_COLOR", noColor);
+        var out = new StringWriter();
+        var arguments = new String[] {"cluster", "status", NAME, "--deadline", "20s"};
+        Main.commandLine(
+                        new Environment(variables, terminal, base.input(), base.clock()), arguments)
+                .setOut(new PrintWriter(out, true))
+                .setErr(new PrintWriter(new StringWriter()))
+                .execute(arguments);
+        return out.toString();
+    }
+}
