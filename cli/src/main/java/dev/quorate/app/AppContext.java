@@ -76,7 +76,7 @@ public record AppContext(Map<String, String> variables, InstantSource clock) {
 
     public EtcdBinaries binaries(EtcdVersion version, ProgressListener listener)
             throws IOException, InterruptedException {
-        try (var progress = new InstallProgress(version, listener)) {
+        try (var progress = new InstallProgress(listener)) {
             return releases().obtain(version, progress);
         }
     }

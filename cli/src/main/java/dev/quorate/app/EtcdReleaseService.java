@@ -58,7 +58,7 @@ public record EtcdReleaseService(AppContext app) {
             @Nullable String sha256,
             ProgressListener listener)
             throws IOException, InterruptedException {
-        try (var progress = new InstallProgress(version, listener)) {
+        try (var progress = new InstallProgress(listener)) {
             var binaries =
                     from == null
                             ? app.releases().install(version, progress)

@@ -1,18 +1,16 @@
 package dev.quorate.app;
 
 import dev.quorate.manager.release.ReleaseProgress;
-import dev.quorate.manager.spec.value.EtcdVersion;
 
 /// Reports the progress of an etcd installation: one line per phase, and byte counts for long
 /// phases.
 final class InstallProgress implements ReleaseProgress, AutoCloseable {
-    private final EtcdVersion version;
+
     private final ProgressListener.Transfer progress;
     private String phase = "";
     private long seen;
 
-    InstallProgress(EtcdVersion version, ProgressListener listener) {
-        this.version = version;
+    InstallProgress(ProgressListener listener) {
         this.progress = listener.transfer();
     }
 
@@ -20,7 +18,7 @@ final class InstallProgress implements ReleaseProgress, AutoCloseable {
     public void phase(String text) {
         phase = text;
         seen = 0;
-        progress.note("etcd %s: %s".formatted(version, text));
+        progress.note(text);
     }
 
     @Override

@@ -54,7 +54,7 @@ public class EtcdCommandsTest {
         var result = shell.type("etcd", "install", "3.5.1");
 
         assertThat(result.exit()).isEqualTo(6);
-        assertThat(result.err()).contains("must not be run", "quorate etcd install 3.5.");
+        assertThat(result.err()).contains("cannot install etcd 3.5.", "quorate etcd install 3.5.");
     }
 
     @Test
@@ -75,7 +75,7 @@ public class EtcdCommandsTest {
 
         assertThat(installed.exit()).as(installed.err()).isZero();
         assertThat(installed.out()).contains("etcd 3.6.16 (imported: " + release);
-        assertThat(installed.err()).contains("copying from");
+        assertThat(installed.err()).contains("Copying from");
         assertThat(listed.exit()).isZero();
         assertThat(listed.out()).contains("VERSION", "3.6.16", "imported", "yes");
         assertThat(document.out()).contains("\"pinned\" : \"YES\"", "\"sha256\"");
@@ -135,7 +135,7 @@ public class EtcdCommandsTest {
 
         assertThat(err.toString())
                 .contains("# 1. Create a cluster", "QUORATE_FIRST_PORT is 'none'")
-                .doesNotContain("no source has it");
+                .doesNotContain("cannot find or install");
     }
 
     private Path release(String version) throws IOException {

@@ -109,7 +109,7 @@ class UsageErrorTest {
                 "member start",
                 "member stop dev-1",
                 "member restart dev-1",
-                "member quarantine purge local-1 aside-20260101T120000Z-removed",
+                "member quarantine purge local-1 quarantine-20260101T120000Z-removed",
                 "certs renew",
                 "certs issue app"
             })

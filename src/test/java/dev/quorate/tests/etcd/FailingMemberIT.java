@@ -91,8 +91,7 @@ class FailingMemberIT {
         assertThat(probe.status()).isEmpty();
         assertThat(probe.linearizable()).isFalse();
         assertThat(probe.serializable()).isFalse();
-        assertThat(probe.problem())
-                .isEqualTo(member.endpoint() + ": no answer to status within 3.0 s");
+        assertThat(probe.problem()).isEqualTo(member.endpoint() + ": status timed out after 3s");
     }
 
     @Test
@@ -130,7 +129,7 @@ class FailingMemberIT {
         member.kill();
 
         assertThat(etcd.probe(member.endpoint(), DEADLINE).problem())
-                .startsWith(member.endpoint() + ": cannot be reached: Connection refused");
+                .startsWith("cannot reach " + member.endpoint() + ": Connection refused");
         assertKind(
                 EtcdException.Kind.UNREACHABLE,
                 () -> etcd.members(member.endpoint(), true, DEADLINE));

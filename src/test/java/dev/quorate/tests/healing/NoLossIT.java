@@ -87,7 +87,7 @@ class NoLossIT {
         watched.here().done("cluster", "resume", "noloss", "--yes");
 
         var decision = watched.awaitRefusal("VOLUME_MISSING");
-        assertThat(decision.path("reason").asString()).contains("lay on device 8:17");
+        assertThat(decision.path("reason").asString()).contains("was on device 8:17");
         assertThat(decision.path("remedy").asString()).contains("mount the volume");
         assertThat(ManagedCluster.each(watched.status(), "state")).contains("UNKNOWN");
 

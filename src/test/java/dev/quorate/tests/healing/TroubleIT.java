@@ -185,7 +185,7 @@ class TroubleIT {
             watched.here().done("cluster", "resume", "trouble", "--yes");
 
             assertThat(watched.awaitRefusal("VOLUME_MISSING").path("reason").asString())
-                    .contains("lay on device");
+                    .contains("was on device");
 
             volume.mount();
             watched.awaitWhole();
@@ -359,7 +359,8 @@ class TroubleIT {
 
     private static long asides(String host) throws IOException {
         try (var found = Files.list(watched.cluster().dataDirectory(host))) {
-            return found.filter(file -> file.getFileName().toString().startsWith("aside-")).count();
+            return found.filter(file -> file.getFileName().toString().startsWith("quarantine-"))
+                    .count();
         }
     }
 }

@@ -224,7 +224,7 @@ class AmnesiaIT {
     }
 
     private static Path aside(ManagedCluster cluster, String host) throws IOException {
-        try (var found = Files.newDirectoryStream(cluster.dataDirectory(host), "aside-*")) {
+        try (var found = Files.newDirectoryStream(cluster.dataDirectory(host), "quarantine-*")) {
             return found.iterator().next().resolve("member");
         }
     }

@@ -49,7 +49,8 @@ class AuthenticationIT {
 
         assertThat(denied.err())
                 .contains(
-                        "authentication is on in dev, and it does not let user quorate do this",
+                        "etcd denied access to user quorate (authentication is enabled in cluster"
+                                + " \"dev\")",
                         "No backup was taken",
                         "user add quorate --no-password",
                         "user grant-role quorate root");
@@ -70,7 +71,7 @@ class AuthenticationIT {
                                         "--local",
                                         "1")
                                 .out())
-                .contains("Authentication is on");
+                .contains("Authentication is enabled");
         quorate.done(
                 "restore",
                 "run",

@@ -140,7 +140,7 @@ class S3AccessIT {
 
         try (var output = process.inputReader()) {
             assertThat(StoreProcess.line(output, "REFUSED").orElse("no refusal"))
-                    .contains("STORE_NO_CREDENTIALS", "no keys for the store at");
+                    .contains("STORE_NO_CREDENTIALS", "no credentials found for S3 at");
         } finally {
             process.destroyForcibly().waitFor();
         }
@@ -194,14 +194,14 @@ class S3AccessIT {
     void tellsPlainAndTlsPortsApart() throws Exception {
         var plainPort = URI.create("https://127.0.0.1:" + server.endpoint().getPort());
         try (var store = open(plainPort, Optional.empty())) {
-            assertFails(() -> store.list(""), ErrorCode.STORE_TLS_MISSING, "does not speak TLS");
+            assertFails(() -> store.list(""), ErrorCode.STORE_TLS_MISSING, "does not use TLS");
         }
         var tlsPort = URI.create("http://127.0.0.1:" + tls.endpoint().getPort());
         try (var store = open(tlsPort, Optional.empty())) {
             assertThatThrownBy(() -> store.list(""))
                     .isInstanceOfSatisfying(
                             OperatorException.class,
-                            failure -> assertThat(failure.remedy()).contains("write https://"));
+                            failure -> assertThat(failure.remedy()).contains("use https://"));
         }
     }
 

@@ -225,7 +225,7 @@ class S3FaultsIT {
         try (var store = open(2, forever, Duration.ofMillis(500), forever)) {
             proxy.behave(_ -> new Action.Hang());
 
-            assertFails(() -> store.find(KEY), ErrorCode.STORE_TIMEOUT, "did not answer in time");
+            assertFails(() -> store.find(KEY), ErrorCode.STORE_TIMEOUT, "timed out");
         }
     }
 
@@ -258,7 +258,7 @@ class S3FaultsIT {
                         ? new Action.Answer(status, code)
                         : new Action.Forward(request));
 
-        assertCarefulWith(ConditionalWrites.REFUSED, ConditionalWrites.REFUSED, "refuses");
+        assertCarefulWith(ConditionalWrites.REFUSED, ConditionalWrites.REFUSED, "rejects");
     }
 
     @Test
@@ -274,7 +274,8 @@ class S3FaultsIT {
                 new Action.Forward(
                         isCompletion(request) ? request.without("If-None-Match") : request));
 
-        assertCarefulWith(ConditionalWrites.HONOURED, ConditionalWrites.IGNORED, "many parts");
+        assertCarefulWith(
+                ConditionalWrites.HONOURED, ConditionalWrites.IGNORED, "multipart uploads");
     }
 
     private void assertCarefulWith(
@@ -427,8 +428,8 @@ class S3FaultsIT {
         assertFails(
                 () -> open().list(""),
                 ErrorCode.STORE_CLOCK_SKEW,
-                "s behind that of",
-                "set this machine");
+                "behind the clock of",
+                "synchronize this machine's clock");
     }
 
     @Test

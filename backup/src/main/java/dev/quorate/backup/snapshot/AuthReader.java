@@ -19,11 +19,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Reads the buckets `authUsers` and `authRoles` (`api/authpb/auth.proto`, the same in etcd 3.4 to
+/// Reads the `authUsers` and `authRoles` buckets (`api/authpb/auth.proto`, the same in etcd 3.4 to
 /// 3.7).
 final class AuthReader {
 
-    /// Far above what anybody has, low enough that no file can fill the heap.
+    /// Far above any real cluster's needs, but low enough that a crafted file cannot fill the heap.
     private static final long BYTES_MAX = 8L * 1024 * 1024;
 
     private static final int ITEMS_MAX = 100_000;
@@ -109,7 +109,7 @@ final class AuthReader {
         }
         if (access < 0 || access >= Access.values().length) {
             throw new SnapshotException(
-                    Kind.RECORD_INVALID, offset, "a permission of kind %d".formatted(access));
+                    Kind.RECORD_INVALID, offset, "unknown permission type %d".formatted(access));
         }
         return new Permission(Access.values()[(int) access], key, rangeEnd);
     }

@@ -2,22 +2,22 @@ package dev.quorate.backup.snapshot;
 
 import java.util.List;
 
-/// Who may do what, as a file has it.
+/// The authentication settings, users and roles in a snapshot.
 ///
-/// @param revision of users and roles, which every change of them raises
+/// @param revision the auth revision, which each change to users or roles increments
 public record AuthState(boolean enabled, long revision, List<User> users, List<Role> roles) {
 
-    /// @param passwordSet whether there is a password; the file has its hash, which stays there
+    /// @param passwordSet whether the user has a password; the hash is not exposed
     public record User(String name, boolean passwordSet, List<String> roles) {}
 
     public record Role(String name, List<Permission> permissions) {}
 
-    /// What a role may do with a range of keys.
+    /// A role's permission for a key range.
     ///
-    /// @param rangeEnd empty for the one key
+    /// @param rangeEnd empty for a single key
     public record Permission(Access access, String key, String rangeEnd) {}
 
-    /// etcd's kinds of permission, in the order of their numbers.
+    /// etcd's permission types, in the order of their protobuf numbers.
     public enum Access {
         READ,
         WRITE,

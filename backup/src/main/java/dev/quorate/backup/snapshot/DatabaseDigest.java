@@ -14,19 +14,19 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.zip.CRC32C;
 
-/// Computes the checksums of the database and holds one against the trailer, in one pass.
+/// Computes the database's checksums and compares its SHA-256 with the trailer, in one pass.
 final class DatabaseDigest implements Callable<DatabaseDigest.Result> {
 
     /// @param sha256 of the database, in hexadecimal
-    /// @param snapshotSha256 of the database and the trailer that belongs to it
-    /// @param snapshotCrc32c of the same
+    /// @param snapshotSha256 of the database followed by its correct trailer
+    /// @param snapshotCrc32c of the same bytes
     record Result(
             String sha256,
             String snapshotSha256,
             int snapshotCrc32c,
             Optional<Corruption> finding) {}
 
-    /// What fits into the nearest caches, since it is read again.
+    /// Small enough to stay in the CPU cache, because each chunk is read twice.
     private static final int CHUNK_BYTES = 64 * 1024;
 
     private final FileBytes bytes;
@@ -81,7 +81,7 @@ final class DatabaseDigest implements Callable<DatabaseDigest.Result> {
                     new Corruption(
                             Kind.TRAILING_BYTES,
                             earlyEnd,
-                            "%d bytes after a trailer that is right"
+                            "%d extra bytes after a valid trailer"
                                     .formatted(bytes.length() - earlyEnd)));
         }
         if (!container.trailerPresent()) {
@@ -91,7 +91,7 @@ final class DatabaseDigest implements Callable<DatabaseDigest.Result> {
                 new Corruption(
                         Kind.TRAILER_MISMATCH,
                         end,
-                        "the trailer says sha256 %s, the bytes before it give %s"
+                        "checksum mismatch: the trailer has SHA-256 %s, but the data has %s"
                                 .formatted(
                                         HexFormat.of().formatHex(trailerAt(end)),
                                         HexFormat.of().formatHex(whole))));
@@ -105,7 +105,7 @@ final class DatabaseDigest implements Callable<DatabaseDigest.Result> {
         try {
             return (MessageDigest) digest.clone();
         } catch (CloneNotSupportedException e) {
-            throw new IllegalStateException("the platform's SHA-256 can be copied", e);
+            throw new IllegalStateException("the SHA-256 implementation cannot be cloned", e);
         }
     }
 }

@@ -27,12 +27,13 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// A snapshot of etcd, read without etcd: what `etcdctl snapshot save` stores, or the database file
-/// of a stopped member. The file is mapped, may be of any size, and is never changed.
+/// Reads an etcd snapshot without running etcd. The file is the output of `etcdctl snapshot save`
+/// or the database of a stopped member. It is memory-mapped read-only and may be larger than the
+/// heap.
 ///
-/// Nothing in a file is trusted. Whatever it holds, reading it ends in time proportional to its
-/// size, with an answer or with a [SnapshotException] that names what is wrong. An open file may be
-/// used by several threads, each cursor by one.
+/// The content is untrusted. For any input, a read finishes in time proportional to the file size
+/// and either returns a result or throws a [SnapshotException]. An open file is thread-safe, but
+/// its cursors are not.
 public final class SnapshotFile implements AutoCloseable {
 
     private final Path path;
@@ -53,14 +54,15 @@ public final class SnapshotFile implements AutoCloseable {
         this.modifiedMillis = modifiedMillis;
     }
 
-    /// Opens a file and recognises its outer shape; nothing inside is checked yet.
+    /// Opens a file and reads its meta pages. The content is not checked yet.
     ///
-    /// @throws SnapshotException when it is not a snapshot, or none that can be read
-    /// @throws IOException when it cannot be opened
+    /// @throws SnapshotException if the file is not a readable snapshot
+    /// @throws IOException if it cannot be opened
     public static SnapshotFile open(Path path) throws IOException {
-        // Before it is opened: opening a FIFO waits for a writer.
+        // Check before opening, because opening a FIFO blocks until it has a writer.
         if (Files.exists(path) && !Files.isRegularFile(path)) {
-            throw new SnapshotException(Kind.NOT_A_REGULAR_FILE, 0, "a directory, device or pipe");
+            throw new SnapshotException(
+                    Kind.NOT_A_REGULAR_FILE, 0, "the path is a directory, device or pipe");
         }
         var arena = Arena.ofShared();
         try (var channel = FileChannel.open(path, StandardOpenOption.READ)) {
@@ -69,7 +71,7 @@ public final class SnapshotFile implements AutoCloseable {
                 throw new SnapshotException(
                         Kind.FORMAT_UNSUPPORTED,
                         KeyIndex.FILE_BYTES_MAX,
-                        "files of more than 16 TiB are not read");
+                        "files larger than 16 TiB are not supported");
             }
             var bytes = new FileBytes(channel.map(MapMode.READ_ONLY, 0, channel.size(), arena));
             return new SnapshotFile(path, arena, bytes, BoltFile.recognise(bytes), modifiedMillis);
@@ -82,7 +84,7 @@ public final class SnapshotFile implements AutoCloseable {
         }
     }
 
-    /// Checks everything, and computes every figure on the way.
+    /// Verifies the whole file and computes its statistics and hashes.
     public SnapshotVerdict verify(TrailerRule rule) throws IOException, InterruptedException {
         var verification = new SnapshotVerifier(bytes, container, contents, seed).verify(rule);
         return unchanged()
@@ -92,19 +94,19 @@ public final class SnapshotFile implements AutoCloseable {
                                 new Corruption(
                                         Kind.CHANGED_WHILE_READ,
                                         0,
-                                        "the file was written to while it was read")));
+                                        "the file was modified while it was being read")));
     }
 
-    /// The small buckets.
+    /// Reads the metadata buckets.
     public SnapshotState state() throws SnapshotException {
         try (var scratch = Arena.ofConfined()) {
-            return contents.stateReader(contents.pageSet(scratch)).read();
+            return new StateReader(contents, scratch).read();
         } catch (InternalError e) {
             throw FileBytes.cut(e);
         }
     }
 
-    /// Users, roles, and whether they count.
+    /// Reads the users and roles, and whether authentication is enabled.
     public AuthState auth() throws SnapshotException {
         try (var scratch = Arena.ofConfined()) {
             return new AuthReader(contents).read(state(), scratch);
@@ -113,28 +115,29 @@ public final class SnapshotFile implements AutoCloseable {
         }
     }
 
-    /// Gives every lease to the consumer, by ascending id.
+    /// Passes every lease to the consumer, in ascending ID order.
     public void forEachLease(Consumer<Lease> consumer) throws SnapshotException {
         try (var scratch = Arena.ofConfined()) {
-            contents.stateReader(contents.pageSet(scratch)).forEachLease(consumer);
+            new StateReader(contents, scratch).forEachLease(consumer);
         } catch (InternalError e) {
             throw FileBytes.cut(e);
         }
     }
 
-    /// The entries of the `key` bucket by ascending revision.
+    /// Opens a cursor over the `key` bucket, in revision order.
     public EntryCursor entries() throws SnapshotException {
         try {
-            return contents.entries(Arena.ofAuto());
+            return EntryCursor.open(contents, Arena.ofAuto());
         } catch (InternalError e) {
             throw FileBytes.cut(e);
         }
     }
 
-    /// The entries of the `key` bucket from a revision on, without reading those before it.
+    /// Opens a cursor over the `key` bucket that starts at a revision, without reading earlier
+    /// entries.
     public EntryCursor entriesFrom(long revision) throws SnapshotException {
         try {
-            var entries = contents.entries(Arena.ofAuto());
+            var entries = EntryCursor.open(contents, Arena.ofAuto());
             entries.seek(Math.max(0, revision));
             return entries;
         } catch (InternalError e) {
@@ -142,7 +145,7 @@ public final class SnapshotFile implements AutoCloseable {
         }
     }
 
-    /// The names of all buckets, in the file's order.
+    /// Returns the names of all buckets, in file order.
     public List<String> buckets() throws SnapshotException {
         try (var scratch = Arena.ofConfined()) {
             return contents.buckets(contents.pageSet(scratch)).headers().stream()
@@ -153,9 +156,9 @@ public final class SnapshotFile implements AutoCloseable {
         }
     }
 
-    /// The records of one bucket, as bytes.
+    /// Opens a cursor over the raw records of a bucket.
     ///
-    /// @throws SnapshotException when there is no such bucket, too
+    /// @throws SnapshotException if the bucket is missing or the file is corrupt
     public BucketCursor bucket(String name) throws SnapshotException {
         try {
             var reached = contents.pageSet(Arena.ofAuto());
@@ -167,21 +170,21 @@ public final class SnapshotFile implements AutoCloseable {
         }
     }
 
-    /// The revision of the store.
+    /// Returns the store's revision.
     public long revision() throws SnapshotException {
-        try {
-            return SnapshotState.revision(contents.lastMain(), state());
+        try (var scratch = Arena.ofConfined()) {
+            var entries = EntryCursor.open(contents, scratch);
+            return SnapshotState.revision(entries.last() ? entries.main() : 0, state());
         } catch (InternalError e) {
             throw FileBytes.cut(e);
         }
     }
 
-    /// What a member of this cluster answers to HashKV at a revision, when history was compacted at
-    /// a given revision. Later compactions than the file's own do not keep the two from being
-    /// compared.
+    /// Computes the HashKV that a member would return for a revision and compact revision. The
+    /// member may have been compacted further than this file.
     ///
-    /// @param revision up to the file's own; 0 for that one
-    /// @param compactRevision of the member's answer; -1 or 0 when nothing was ever compacted
+    /// @param revision at most the file's revision; 0 for the file's revision
+    /// @param compactRevision from the member's response; -1 or 0 if it was never compacted
     public HashKv hashKv(long revision, long compactRevision)
             throws IOException, InterruptedException {
         long ownRevision = revision();
@@ -207,7 +210,7 @@ public final class SnapshotFile implements AutoCloseable {
         return contents;
     }
 
-    /// For hashes that nobody can foresee.
+    /// Returns a random seed that makes key hashes unpredictable.
     public long seed() {
         return seed;
     }

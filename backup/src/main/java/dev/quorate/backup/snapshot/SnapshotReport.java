@@ -5,23 +5,23 @@ import dev.quorate.backup.snapshot.bolt.PageLayout;
 
 import java.util.List;
 
-/// What a whole file says of itself, every figure computed from its bytes.
+/// The statistics and hashes of a verified snapshot, all computed from its content.
 ///
-/// @param fileBytes with the trailer
-/// @param databaseBytes without the trailer
-/// @param sha256 of the database, in hexadecimal; equal to the trailer where there is one
-/// @param snapshotSha256 of the database and its trailer: that of the file, where there is one
-/// @param snapshotCrc32c of the same bytes: it tells at little cost whether a disk gives them back
-///   as they were
-/// @param revision of the store
-/// @param compactRevision history up to here may be gone; -1 when nothing was ever compacted
-/// @param entries in the `key` bucket
-/// @param totalEntries in all buckets; the total that `snapshot status` of 3.4 and 3.5 shows
-/// @param keys that a client can read; the total that `snapshot status` of 3.6 and later shows, but
-///   for the entry that a revision bump leaves behind
-/// @param hashKv as a member answers at `revision` and `compactRevision`
-/// @param statusHash as `snapshot status` shows it
-/// @param warnings what etcd overlooks and boots with
+/// @param fileBytes including the trailer
+/// @param databaseBytes excluding the trailer
+/// @param sha256 of the database, in hexadecimal; equal to the trailer if there is one
+/// @param snapshotSha256 of the database and its trailer; equal to the file's digest if it has a
+///   trailer
+/// @param snapshotCrc32c of the same bytes, as a cheap check that a disk returns them unchanged
+/// @param revision the store's revision
+/// @param compactRevision the revision up to which history may be missing; -1 if never compacted
+/// @param entries the number of entries in the `key` bucket
+/// @param totalEntries in all buckets; the total that `snapshot status` shows in 3.4 and 3.5
+/// @param keys the number of keys that a client can read; the total that `snapshot status` shows in
+///   3.6 and later, except that etcd also counts the entry left by a revision bump
+/// @param hashKv the HashKV at `revision` and `compactRevision`
+/// @param statusHash the hash that `snapshot status` shows
+/// @param warnings inconsistencies that do not prevent etcd from starting
 public record SnapshotReport(
         long fileBytes,
         long databaseBytes,
@@ -40,7 +40,7 @@ public record SnapshotReport(
         SnapshotState state,
         List<Corruption> warnings) {
 
-    /// The same file with its trailer appended.
+    /// Returns the report for the same file with its trailer appended.
     public SnapshotReport withTrailer() {
         return new SnapshotReport(
                 databaseBytes + PageLayout.TRAILER_BYTES,

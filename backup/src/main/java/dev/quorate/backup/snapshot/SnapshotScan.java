@@ -18,7 +18,7 @@ import dev.quorate.backup.snapshot.mvcc.RangeChecksum;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 
-/// One pass over everything reachable, with the sums that need each byte once.
+/// Reads all reachable pages in one pass, computing the checksums that need each byte only once.
 final class SnapshotScan {
 
     private static final int INTERRUPT_EVERY_ENTRIES = 4096;
@@ -35,7 +35,7 @@ final class SnapshotScan {
     private long totalEntries;
     private int hashKv;
 
-    /// @param index that tells the check of history what it finds
+    /// @param index must have `history` as its observer
     SnapshotScan(
             FileBytes bytes,
             BoltBuckets contents,
@@ -56,17 +56,18 @@ final class SnapshotScan {
         for (var bucket : buckets.headers()) {
             var tree = contents.tree(reached, bucket);
             if (bucket.name().equals(BucketName.KEY)) {
-                readEntries(contents.entries(tree));
+                readEntries(new EntryCursor(bytes, tree));
             } else {
                 readRecords(bucket.name(), tree);
             }
         }
         contents.checkFreelist(reached, arena);
-        // Without a compaction both sums go over the same bytes of this bucket.
+        // Without compaction, HashKV and the status hash cover the same bytes of this bucket.
         hashKv = keyBucket.value();
     }
 
-    /// Computes HashKV anew where history was compacted: only now is it known which entries count.
+    /// Recomputes HashKV if the history was compacted. The included entries are known only after
+    /// the first pass.
     void sumCompacted(HashKvReader reader, Arena arena) throws IOException, InterruptedException {
         long compactRevision = state.compactRevision();
         if (compactRevision <= 0) {
@@ -78,11 +79,11 @@ final class SnapshotScan {
                         : reader.hashWithoutLiveKeys(revision(), compactRevision);
     }
 
-    /// All entries were looked into before, so their names are enough.
+    /// Reads only the revision keys, because the first pass has already validated the values.
     private int sumOf(OffHeapBitSet kept, Arena arena)
             throws SnapshotException, InterruptedException {
         var sum = new HashKvSum(state.compactRevision(), kept::contains);
-        var entry = contents.entries(arena);
+        var entry = EntryCursor.open(contents, arena);
         for (long i = 1; entry.nextName(); i++) {
             sum.add(entry);
             allowInterrupt(i);
@@ -144,7 +145,7 @@ final class SnapshotScan {
                     throw new SnapshotException(
                             Kind.BUCKET_INVALID,
                             leaf.elementOffset(i),
-                            "a bucket inside another; etcd makes none");
+                            "nested bucket, which etcd never creates");
                 }
                 status.add(bytes, leaf.keyOffset(i), leaf.valueOffset(i) + leaf.valueLength(i));
             }

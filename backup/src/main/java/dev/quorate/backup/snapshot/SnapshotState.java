@@ -4,19 +4,19 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 
-/// What a file holds beside keys: the small buckets.
+/// The content of a snapshot's metadata buckets.
 ///
-/// @param consistentIndex the last raft entry applied
-/// @param term of that entry; 0 before etcd 3.5
-/// @param confState JSON; from 3.5
-/// @param storageVersion such as `3.6.0`; from 3.6
-/// @param scheduledCompactRevision the last compaction begun, -1 without one
-/// @param finishedCompactRevision the last compaction finished, -1 without one
+/// @param consistentIndex the index of the last applied Raft entry
+/// @param term the term of that entry; 0 before etcd 3.5
+/// @param confState JSON; since 3.5
+/// @param storageVersion such as `3.6.0`; since 3.6
+/// @param scheduledCompactRevision the last compaction that was started, or -1
+/// @param finishedCompactRevision the last compaction that was finished, or -1
 /// @param clusterVersion such as `3.6.0`
-/// @param downgrade JSON; from 3.5
-/// @param members those of the cluster that the file was taken from
-/// @param removedMembers ids, in hexadecimal
-/// @param leases number of leases; [SnapshotFile#forEachLease] reads them
+/// @param downgrade JSON; since 3.5
+/// @param members the members of the source cluster
+/// @param removedMembers their IDs, in hexadecimal
+/// @param leases the number of leases; [SnapshotFile#forEachLease] reads them
 public record SnapshotState(
         long consistentIndex,
         long term,
@@ -40,22 +40,24 @@ public record SnapshotState(
     /// @param type 1 for NOSPACE, 2 for CORRUPT
     public record Alarm(long memberId, long type) {}
 
-    /// @param ttlSeconds granted
-    /// @param remainingSeconds at the last checkpoint, 0 without one
+    /// @param ttlSeconds the granted TTL
+    /// @param remainingSeconds the remaining TTL at the last checkpoint, or 0 without a checkpoint
     public record Lease(long id, long ttlSeconds, long remainingSeconds) {}
 
-    /// The revision up to which history may be gone, -1 when nothing was ever compacted.
+    /// Returns the revision up to which history may be missing, or -1 if it was never compacted.
     public long compactRevision() {
         return Math.max(scheduledCompactRevision, finishedCompactRevision);
     }
 
-    /// The store's revision, as etcd takes it at boot. A compaction at a tombstone removes it in
-    /// etcd before 3.4.34 and 3.5.16, so the last entry alone may say too little.
+    /// Returns the store's revision as etcd computes it at startup. The last entry alone is not
+    /// enough, because before 3.4.34 and 3.5.16 a compaction at a tombstone's revision removes the
+    /// tombstone.
     static long revision(long lastMain, SnapshotState state) {
         return Math.max(1, Math.max(lastMain, state.compactRevision()));
     }
 
-    /// Whether a compaction was under way when the file was taken; etcd resumes it at boot.
+    /// Returns whether a compaction was in progress when the snapshot was taken. etcd resumes it at
+    /// startup.
     public boolean compacting() {
         return scheduledCompactRevision > finishedCompactRevision;
     }

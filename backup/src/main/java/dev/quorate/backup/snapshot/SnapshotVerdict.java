@@ -4,14 +4,14 @@ import dev.quorate.backup.snapshot.bolt.Corruption;
 
 import java.util.List;
 
-/// The outcome of a verification.
+/// The result of verifying a snapshot.
 public sealed interface SnapshotVerdict {
 
-    /// Nothing is wrong with the file.
+    /// The file is intact.
     record Sound(SnapshotReport report) implements SnapshotVerdict {}
 
-    /// Something is wrong.
+    /// The file failed verification.
     ///
-    /// @param findings at least one, the one that says most about the cause first
+    /// @param findings at least one, with the best indication of the cause first
     record Unsound(List<Corruption> findings) implements SnapshotVerdict {}
 }

@@ -20,11 +20,12 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
-/// Checks a whole file: trailer, both meta pages, every page that is reachable, the freelist, every
-/// entry, every record. That is more than `bbolt check` (`tx_check.go`) and `snapshot status` do,
-/// which pass a flipped bit in a value, a missing trailer and a damaged second meta page.
+/// Verifies a whole file: the trailer, both meta pages, all reachable pages, the freelist, and
+/// every entry and record. This is stricter than `bbolt check` (`tx_check.go`) and `snapshot
+/// status`, which accept a flipped bit in a value, a missing trailer and a corrupt second meta
+/// page.
 ///
-/// The digest has a thread of its own; the tree is read meanwhile.
+/// The digest is computed on a separate thread while the tree is read.
 final class SnapshotVerifier {
 
     private final FileBytes bytes;
@@ -52,7 +53,7 @@ final class SnapshotVerifier {
                         new Corruption(
                                 Kind.TRAILER_MISSING,
                                 bytes.length(),
-                                "the sha256 that ends a snapshot is not there"));
+                                "the file does not end with a SHA-256 trailer"));
             }
             return findings.isEmpty()
                     ? new SnapshotVerdict.Sound(
@@ -67,7 +68,7 @@ final class SnapshotVerifier {
 
     private SnapshotScan readAll() throws IOException, InterruptedException {
         try (var arena = Arena.ofConfined()) {
-            var state = contents.stateReader(contents.pageSet(arena)).read();
+            var state = new StateReader(contents, arena).read();
             var history = new HistoryCheck(state.compactRevision());
             try (var index = new KeyIndex(seed, history)) {
                 var pass = new SnapshotScan(bytes, contents, state, history, index);
@@ -86,11 +87,12 @@ final class SnapshotVerifier {
             if (e.getCause() instanceof InternalError fault) {
                 throw fault;
             }
-            throw new IllegalStateException("the digest failed", e.getCause());
+            throw new IllegalStateException("cannot compute the snapshot digest", e.getCause());
         }
     }
 
-    /// The outcome of one part of the work, or nothing and its finding in the list.
+    /// Runs one part of the verification. If it finds corruption, adds the finding and returns
+    /// empty.
     private static <T> Optional<T> attempt(Work<T> work, List<Corruption> findings)
             throws IOException, InterruptedException {
         try {

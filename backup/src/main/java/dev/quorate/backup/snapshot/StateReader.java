@@ -3,6 +3,7 @@ package dev.quorate.backup.snapshot;
 import dev.quorate.backup.snapshot.SnapshotState.Alarm;
 import dev.quorate.backup.snapshot.SnapshotState.Lease;
 import dev.quorate.backup.snapshot.SnapshotState.Member;
+import dev.quorate.backup.snapshot.bolt.BoltBuckets;
 import dev.quorate.backup.snapshot.bolt.BucketList;
 import dev.quorate.backup.snapshot.bolt.BucketName;
 import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
@@ -15,6 +16,7 @@ import dev.quorate.backup.snapshot.mvcc.ProtobufReader;
 
 import org.jspecify.annotations.Nullable;
 
+import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,13 +24,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/// Reads the small buckets into a [SnapshotState].
+/// Reads the metadata buckets into a [SnapshotState].
 public final class StateReader {
 
     private static final int RECORDS_MAX = 10_000;
     private static final int RECORD_BYTES_MAX = 1024 * 1024;
 
-    /// Far above what anybody has, low enough that no file can fill the heap.
+    /// Far above any real cluster's needs, but low enough that a crafted file cannot fill the heap.
     private static final long TEXT_BYTES_MAX = 8L * 1024 * 1024;
 
     private static final int REVISION_BYTES = 17;
@@ -41,12 +43,14 @@ public final class StateReader {
     private final BucketList buckets;
     private long textBytesLeft = TEXT_BYTES_MAX;
 
-    /// @param reached set of the pages read so far; each bucket can be read once with it
-    public StateReader(FileBytes bytes, MetaPage meta, OffHeapBitSet reached, BucketList buckets) {
-        this.bytes = bytes;
-        this.meta = meta;
-        this.reached = reached;
-        this.buckets = buckets;
+    /// Creates a reader that can read each bucket once.
+    ///
+    /// @param arena holds the set of visited pages
+    public StateReader(BoltBuckets contents, Arena arena) throws SnapshotException {
+        this.bytes = contents.bytes();
+        this.meta = contents.meta();
+        this.reached = contents.pageSet(arena);
+        this.buckets = contents.buckets(reached);
     }
 
     SnapshotState read() throws SnapshotException {
@@ -56,7 +60,8 @@ public final class StateReader {
         long finished = compactRevision(finishedRecord);
         if (finishedRecord != null && finished > scheduled) {
             throw finishedRecord.invalid(
-                    "compaction %d finished, but only %d was begun".formatted(finished, scheduled));
+                    "finished compaction %d is newer than scheduled compaction %d"
+                            .formatted(finished, scheduled));
         }
         var clusterRecords = records(BucketName.CLUSTER);
         var authRecords = records(BucketName.AUTH);
@@ -77,7 +82,7 @@ public final class StateReader {
                 forEachLease(lease -> {}));
     }
 
-    /// Gives every lease to the consumer and returns their number.
+    /// Passes every lease to the consumer and returns the count.
     public long forEachLease(Consumer<Lease> consumer) throws SnapshotException {
         var reader = new ProtobufReader(bytes, Kind.RECORD_INVALID);
         long[] count = {0};
@@ -98,7 +103,7 @@ public final class StateReader {
                     }
                     if (record.keyLength != LEASE_ID_BYTES
                             || bytes.bigEndianLong(record.keyOffset) != id) {
-                        throw record.invalid("a lease is stored under another id");
+                        throw record.invalid("a lease ID does not match its key");
                     }
                     count[0]++;
                     consumer.accept(new Lease(id, ttlSeconds, remainingSeconds));
@@ -110,7 +115,7 @@ public final class StateReader {
         var members = new ArrayList<Member>();
         for (var each : records(BucketName.MEMBERS).entrySet()) {
             if (!each.getKey().matches("[0-9a-f]{1," + MEMBER_ID_DIGITS_MAX + "}")) {
-                throw each.getValue().invalid("a member's id is not hexadecimal");
+                throw each.getValue().invalid("a member ID is not hexadecimal");
             }
             members.add(new Member(each.getKey(), each.getValue().text()));
         }
@@ -196,7 +201,7 @@ public final class StateReader {
         record.requireLength(REVISION_BYTES);
         long revision = bytes.bigEndianLong(record.valueOffset);
         if (revision < 0) {
-            throw record.invalid("compact revision %d".formatted(revision));
+            throw record.invalid("invalid compact revision %d".formatted(revision));
         }
         return revision;
     }
@@ -228,7 +233,7 @@ public final class StateReader {
 
         String text() throws SnapshotException {
             if (valueLength > RECORD_BYTES_MAX) {
-                throw invalid("a record of %d bytes".formatted(valueLength));
+                throw invalid("record too large (%d bytes)".formatted(valueLength));
             }
             take(valueLength);
             return new String(bytes.copy(valueOffset, (int) valueLength), StandardCharsets.UTF_8);
@@ -243,7 +248,7 @@ public final class StateReader {
 
         void requireLength(int expected) throws SnapshotException {
             if (valueLength != expected) {
-                throw invalid("a record of %d bytes, not %d".formatted(valueLength, expected));
+                throw invalid("record has %d bytes, expected %d".formatted(valueLength, expected));
             }
         }
 

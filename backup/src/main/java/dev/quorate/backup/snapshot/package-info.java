@@ -1,4 +1,4 @@
-/// Reads etcd's snapshot files without etcd.
+/// Reads and verifies etcd snapshot files without running etcd.
 @NullMarked
 package dev.quorate.backup.snapshot;
 

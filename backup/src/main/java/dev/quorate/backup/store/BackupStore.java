@@ -6,44 +6,45 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// A place for backups: objects under keys, written whole or not at all.
+/// Stores backup objects by key. Each write is atomic.
 ///
-/// Safe for use by many threads. Trouble with the store itself (unreachable, denied, full, wrongly
-/// configured) is a [dev.quorate.OperatorException] that says what to do; everything blocks, and
-/// every call ends within the deadlines of [StoreSettings].
+/// Implementations are thread-safe. A problem with the store itself (unreachable, access denied,
+/// full, misconfigured) is thrown as a [dev.quorate.OperatorException] with a remedy. All calls
+/// block, and they finish within the timeouts in [StoreSettings].
 public interface BackupStore extends AutoCloseable {
-    /// Stores what the source writes, in bounded memory whatever its length. Until it returns
-    /// `Stored` nobody sees the object, and when it throws there is none (or the old one).
+    /// Stores the output of the source, using bounded memory. The object becomes visible only when
+    /// it is complete. If the source throws, the key keeps its previous state.
     ///
-    /// @throws IOException what the source threw
+    /// @throws IOException if the source throws it
     PutResult put(ObjectKey key, ObjectSource source, PutCondition condition)
             throws IOException, InterruptedException;
 
-    /// Reads an object from `offset` (0 to its size) to its end; a lost connection is resumed. The
-    /// caller closes it.
+    /// Reads an object from `offset` (0 to its size) to its end, resuming after a lost connection.
+    /// The caller closes the stream.
     ///
-    /// @throws java.nio.file.NoSuchFileException when there is no such object
+    /// @throws java.nio.file.NoSuchFileException if the object does not exist
     InputStream open(ObjectKey key, long offset) throws IOException;
 
-    /// Every object whose key begins with `folder`, in the order of keys, fetched page by page as
-    /// the stream is consumed. What is not one of our keys is left out. The caller closes it.
+    /// Lists the objects under `folder` in key order, fetching pages as the stream is consumed.
+    /// Names that are not valid keys are skipped. The caller closes the stream.
     ///
-    /// @param folder empty, or a key followed by a slash: so `prod/` never shows what is in
+    /// @param folder empty, or a key followed by a slash, so that `prod/` does not match
     ///   `prod-two/`
     Stream<StoredObject> list(String folder) throws IOException;
 
-    /// Looks for one object. Doubt is never absence: where the store does not tell, it throws.
+    /// Looks up one object. Returns empty only if it is known to be absent, and throws if that is
+    /// uncertain.
     Optional<StoredObject> find(ObjectKey key) throws IOException;
 
-    /// Deletes an object; one that is not there is no error.
+    /// Deletes an object. A missing object is not an error.
     void delete(ObjectKey key) throws IOException;
 
-    /// What this store was found to do when it was written to. It is not asked anything.
+    /// Returns the capabilities detected during earlier writes, without contacting the store.
     StoreCapabilities capabilities();
 
-    /// How far this machine's clock was ahead of the store's when that was first asked, and no
-    /// further than is certain; negative when it was behind. Empty before, and where the two are
-    /// one.
+    /// Returns a lower bound on how far the local clock was ahead of the store's at first contact;
+    /// negative if it was behind. Empty before first contact, and if the store uses the local
+    /// clock.
     default Optional<Duration> clockAhead() {
         return Optional.empty();
     }

@@ -1,15 +1,16 @@
 package dev.quorate.backup.store;
 
-/// The argument of a listing.
+/// Validates the folder argument of a listing.
 public final class KeyPrefix {
     private KeyPrefix() {}
 
-    /// The key that a folder is made of: `prod/log/` gives `prod/log`.
+    /// Converts a folder to a key: `prod/log/` becomes `prod/log`.
     ///
-    /// @throws IllegalArgumentException when it is not a key followed by a slash
+    /// @throws IllegalArgumentException if the folder is not a key followed by a slash
     public static ObjectKey key(String folder) {
         if (!folder.endsWith("/")) {
-            throw new IllegalArgumentException("a folder ends in a slash: '%s'".formatted(folder));
+            throw new IllegalArgumentException(
+                    "folder must end with a slash: '%s'".formatted(folder));
         }
         return new ObjectKey(folder.substring(0, folder.length() - 1));
     }

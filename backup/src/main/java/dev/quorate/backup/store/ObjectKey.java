@@ -3,31 +3,32 @@ package dev.quorate.backup.store;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// The name of an object below the address of its store, for example `prod/cluster.json`.
+/// The name of an object, relative to the store's address, such as `prod/cluster.json`.
 ///
-/// Only characters that directories and all S3-compatible servers treat alike are allowed: segments
-/// of letters, digits and `. _ - =`, parted by single slashes, none beginning with a dot (those are
-/// the store's own). So there is no `..`, nothing absolute, no space, no other alphabet.
+/// Keys use only characters that file systems and all S3-compatible servers treat the same way:
+/// segments of ASCII letters, digits and `. _ - =`, separated by single slashes. A segment must not
+/// start with a dot, which is reserved for the store's own files. This excludes `..` and absolute
+/// paths.
 ///
-/// @param text the name, at most [#LENGTH_MAX] characters, each one byte
+/// @param text the name, at most [#LENGTH_MAX] ASCII characters
 public record ObjectKey(String text) implements Comparable<ObjectKey> {
-    /// With the longest prefix of an address this stays within S3's 1,024 bytes.
+    /// Keeps the full key within S3's limit of 1,024 bytes, even with the longest address prefix.
     public static final int LENGTH_MAX = 500;
 
-    /// Servers that keep objects as files add to their names, which have at most 255 bytes.
+    /// Servers that store objects as files add suffixes, and file names are limited to 255 bytes.
     private static final int SEGMENT_LENGTH_MAX = 200;
 
     private static final String SEGMENT = "[A-Za-z0-9_=-][A-Za-z0-9._=-]*";
     private static final Pattern KEY = Pattern.compile(SEGMENT + "(/" + SEGMENT + ")*");
 
-    /// @throws IllegalArgumentException when the text is not such a name
+    /// @throws IllegalArgumentException if the text is not a valid key
     public ObjectKey {
         if (!valid(text)) {
-            throw new IllegalArgumentException("not a key of an object: '%s'".formatted(text));
+            throw new IllegalArgumentException("invalid object key: '%s'".formatted(text));
         }
     }
 
-    /// The key that a store's listing shows, or nothing when it is not one of ours.
+    /// Parses a name from a listing. Returns empty if it is not a valid key.
     public static Optional<ObjectKey> ofListed(String text) {
         return valid(text) ? Optional.of(new ObjectKey(text)) : Optional.empty();
     }
@@ -44,7 +45,7 @@ public record ObjectKey(String text) implements Comparable<ObjectKey> {
         return true;
     }
 
-    /// In the order of the bytes, which is the order of a listing.
+    /// Compares in byte order, which is the order of listings.
     @Override
     public int compareTo(ObjectKey other) {
         return text.compareTo(other.text);

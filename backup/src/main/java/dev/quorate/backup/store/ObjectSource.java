@@ -3,11 +3,11 @@ package dev.quorate.backup.store;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/// Writes the bytes of an object, once and from beginning to end.
+/// Writes the content of an object, once and sequentially.
 ///
-/// The store publishes the object when this returns, and nothing at all when it throws. Closing the
-/// stream is allowed and means nothing: a compressor that is closed on the way out of a failure
-/// must not turn the failure into a short object.
+/// The store publishes the object when this method returns, and publishes nothing if it throws.
+/// Closing the stream has no effect, so a compressor that is closed during a failure cannot publish
+/// a truncated object.
 @FunctionalInterface
 public interface ObjectSource {
     void writeTo(OutputStream out) throws IOException, InterruptedException;

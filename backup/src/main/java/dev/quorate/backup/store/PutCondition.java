@@ -1,9 +1,9 @@
 package dev.quorate.backup.store;
 
-/// What must hold for a put to be carried out.
+/// The precondition of a put.
 public enum PutCondition {
-    /// There is no such object yet. What exists is never overwritten.
+    /// The object must not exist. An existing object is never overwritten.
     IF_ABSENT,
-    /// Nothing: an existing object is replaced, in one step.
+    /// No precondition. An existing object is replaced atomically.
     ALWAYS
 }

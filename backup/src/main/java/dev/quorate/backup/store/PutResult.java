@@ -1,16 +1,16 @@
 package dev.quorate.backup.store;
 
-/// How a put ended that did not fail.
+/// The result of a put that did not fail.
 public sealed interface PutResult {
-    /// The store says that it holds these bytes under the key. That includes the case that they
-    /// were there before: a put whose answer was lost looks like this when it is repeated.
+    /// The store reports that the key has this content. It may have had it before, as when a put is
+    /// retried after a lost response.
     ///
-    /// It is the store's word only. What has to be certain is read back.
+    /// Callers that need certainty must read the object back.
     ///
-    /// @param bytes how many were written
-    /// @param sha256 of what was written, in lower-case hexadecimal
+    /// @param bytes the size of the content
+    /// @param sha256 the digest of the content, in lowercase hexadecimal
     record Stored(long bytes, String sha256) implements PutResult {}
 
-    /// Other bytes are there under the key, and were left as they are.
+    /// The key already has different content, which was not changed.
     record AlreadyThere(StoredObject existing) implements PutResult {}
 }

@@ -1,15 +1,16 @@
 package dev.quorate.backup.store;
 
-/// A pair of access keys. Never printed.
+/// An S3 access key pair. It is never printed.
 public record S3Keys(String accessKeyId, String secretAccessKey) {
-    /// @throws IllegalArgumentException when a key is empty or has white space, such as the end of
-    ///   a line that was read along; it does not repeat the key
+    /// @throws IllegalArgumentException if a key is empty or contains white space, such as a
+    ///   trailing newline; the message does not include the key
     public S3Keys {
         if (accessKeyId.isEmpty()
                 || secretAccessKey.isEmpty()
                 || hasSpace(accessKeyId)
                 || hasSpace(secretAccessKey)) {
-            throw new IllegalArgumentException("an access key is empty or has white space in it");
+            throw new IllegalArgumentException(
+                    "the access key or secret key is empty or contains white space");
         }
     }
 

@@ -3,31 +3,31 @@ package dev.quorate.backup.store;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What a store was found to do, which differs among servers that speak the same protocol.
+/// The detected behavior of a store, which varies between S3-compatible servers.
 ///
-/// @param conditionalPut for objects of one part
-/// @param conditionalMultipart for objects of many parts, which some servers treat otherwise
+/// @param conditionalPut for single-part objects
+/// @param conditionalMultipart for multipart objects, which some servers treat differently
 public record StoreCapabilities(
         ConditionalWrites conditionalPut, ConditionalWrites conditionalMultipart) {
-    /// What becomes of a write that is to happen only if the object is absent.
+    /// A server's handling of a write that requires the object to be absent.
     public enum ConditionalWrites {
-        /// Exactly one of several writers wins.
+        /// Exactly one of several concurrent writers succeeds.
         HONOURED,
-        /// The server refuses such a write; the store looks, writes without a condition and reads
-        /// back.
+        /// The server rejects conditional writes. The store checks for the object, writes
+        /// unconditionally and reads back.
         REFUSED,
-        /// The server overwrites as if there were no condition; treated like refused.
+        /// The server ignores the condition and overwrites. Handled like `REFUSED`.
         IGNORED
     }
 
     public static final StoreCapabilities OF_A_DIRECTORY =
             new StoreCapabilities(ConditionalWrites.HONOURED, ConditionalWrites.HONOURED);
 
-    /// What a person should know before trusting it, one sentence each; empty when all is well.
+    /// Returns warnings about the store for the operator, or an empty list.
     public List<String> caveats() {
         var caveats = new ArrayList<String>();
-        addCaveat(caveats, "small objects", conditionalPut);
-        addCaveat(caveats, "objects of many parts", conditionalMultipart);
+        addCaveat(caveats, "single-part uploads", conditionalPut);
+        addCaveat(caveats, "multipart uploads", conditionalMultipart);
         return List.copyOf(caveats);
     }
 
@@ -35,14 +35,12 @@ public record StoreCapabilities(
         var verb =
                 switch (found) {
                     case HONOURED -> "";
-                    case REFUSED -> "refuses";
+                    case REFUSED -> "rejects";
                     case IGNORED -> "ignores";
                 };
         if (!verb.isEmpty()) {
             caveats.add(
-                    ("the server %s conditional writes of %s: Quorate looks before it writes and"
-                         + " reads back, which two writers at the same instant can defeat; let one"
-                         + " manager alone write here")
+                    "the server %s conditional writes for %s, so concurrent writers can overwrite each other; allow only one Quorate instance to write to this store"
                             .formatted(verb, what));
         }
     }

@@ -3,19 +3,20 @@ package dev.quorate.backup.store;
 import java.time.Duration;
 import java.util.Optional;
 
-/// How patient and how hungry a store may be.
+/// The credentials, timeouts and memory limits of a store.
 ///
-/// @param keys the keys of an S3 store; without them the usual places are searched (environment,
-///   profile, role of the machine)
-/// @param partBytes size of the first parts of a large object, at least 5 MiB (S3's limit)
-/// @param partsInFlight how many parts travel at once; memory is about `partBytes` times this plus
-///   one, for objects up to 50 GiB
-/// @param attempts how often a call is tried in all
-/// @param attemptTimeout for one attempt of a call that carries little; parts get more by their
+/// @param keys the S3 keys; if empty, the default AWS sources are searched (environment, profile,
+///   instance role)
+/// @param partBytes the size of the first parts of a multipart upload, at least 5 MiB (S3's
+///   minimum)
+/// @param partsInFlight the number of parts uploaded concurrently; memory use is about `partBytes`
+///   × (this + 1) for objects up to 50 GiB
+/// @param attempts the total number of attempts per call
+/// @param attemptTimeout for one attempt of a small call; uploads get more time according to their
 ///   size
-/// @param callTimeout for one call with all its attempts
-/// @param abandonedAfter how old something half written must be to be taken for a crashed writer's
-///   and deleted; far longer than any upload that still moves
+/// @param callTimeout for one call, including all attempts
+/// @param abandonedAfter the age at which a partial write counts as abandoned and is deleted; must
+///   be much longer than any active upload
 public record StoreSettings(
         Optional<S3Keys> keys,
         int partBytes,
@@ -38,7 +39,7 @@ public record StoreSettings(
 
     public StoreSettings {
         if (partBytes < PART_BYTES_MIN || partsInFlight < 1 || attempts < 1) {
-            throw new IllegalArgumentException("settings out of range");
+            throw new IllegalArgumentException("store settings out of range");
         }
     }
 
@@ -53,7 +54,7 @@ public record StoreSettings(
                 abandonedAfter);
     }
 
-    /// The same with one call tried `tries` times within `timeout`.
+    /// Returns a copy that makes up to `tries` attempts per call within `timeout`.
     public StoreSettings withPatience(int tries, Duration timeout) {
         return new StoreSettings(
                 keys, partBytes, partsInFlight, tries, timeout, timeout, abandonedAfter);

@@ -1,4 +1,4 @@
-/// Where backups are kept: a directory or an S3-compatible store.
+/// The interface to backup stores, which are directories or S3-compatible buckets.
 @NullMarked
 package dev.quorate.backup.store;
 

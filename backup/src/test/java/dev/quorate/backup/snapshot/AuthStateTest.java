@@ -31,7 +31,7 @@ final class AuthStateTest {
     }
 
     @Test
-    void tellsUsersAndRoles() throws Exception {
+    void readsUsersAndRoles() throws Exception {
         var auth =
                 read(
                         SnapshotBuilder.empty()
@@ -61,7 +61,7 @@ final class AuthStateTest {
     }
 
     @Test
-    void readsWhatARealMemberStored() throws Exception {
+    void readsAuthStateFromRealSnapshot() throws Exception {
         try (var file =
                 SnapshotFile.open(new GoldenSnapshot("3.6.16-compacted").unpack(directory))) {
             var auth = file.auth();
@@ -72,15 +72,15 @@ final class AuthStateTest {
     }
 
     @Test
-    void refusesPermissionsOfAnUnknownKind() {
+    void rejectsUnknownPermissionType() {
         var builder =
                 SnapshotBuilder.empty().record("authRoles", "a", hex("0a0161 1205 0807 12016b"));
 
-        assertThatThrownBy(() -> read(builder)).hasMessageContaining("a permission of kind 7");
+        assertThatThrownBy(() -> read(builder)).hasMessageContaining("unknown permission type 7");
     }
 
     @Test
-    void refusesMoreThanFitsIntoMemory() {
+    void rejectsAuthDataAboveMemoryLimits() {
         var many = SnapshotBuilder.empty().record("authRoles", "a", hex("1200".repeat(100_000)));
         var large = SnapshotBuilder.empty().record("authUsers", "a", new byte[9_000_000]);
 

@@ -17,7 +17,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.zip.GZIPInputStream;
 
-/// Random damage to a snapshot of a real member.
+/// Applies random corruption to a snapshot from a real member.
 final class DamageTest {
 
     private static final int PAGE_BYTES = 4096;
@@ -25,7 +25,7 @@ final class DamageTest {
     @TempDir Path directory;
 
     @Test
-    void catchesEverySingleFlippedBit() throws Exception {
+    void detectsEverySingleBitFlip() throws Exception {
         var whole = golden();
         var random = new Random(100);
 
@@ -38,10 +38,9 @@ final class DamageTest {
         }
     }
 
-    /// Without a trailer there is still the structure, and sums over the content to hold against
-    /// what the member answered.
+    /// Without a trailer, the structure checks and the content hashes must detect the corruption.
     @Test
-    void catchesFlippedBitsInAllThatMattersWithoutATrailer() throws Exception {
+    void detectsBitFlipsInLiveDataWithoutTrailer() throws Exception {
         var whole = golden();
         var report = report(new SnapshotBytes(whole.clone(), PAGE_BYTES));
         var live = new LiveBytes(new SnapshotBytes(whole, PAGE_BYTES)).find();
@@ -63,7 +62,7 @@ final class DamageTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
-    void endsWithAnAnswerWhateverTheBytesAre(long seed) {
+    void terminatesWithResultOnRandomCorruption(long seed) {
         Assertions.assertTimeoutPreemptively(
                 Duration.ofMinutes(2),
                 () -> {

@@ -10,10 +10,11 @@ import java.util.Properties;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 
-/// A snapshot that a real member streamed, and what the member and the official tools said of it.
+/// A snapshot streamed from a real member, with the values that the member and etcd's tools
+/// reported for it.
 public record GoldenSnapshot(String name) {
 
-    /// An answer of the member to HashKV.
+    /// A HashKV response from the member.
     public record Sample(long revision, long compactRevision, int answer) {}
 
     static Stream<String> names() {

@@ -10,15 +10,15 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 import java.nio.file.Path;
 
-/// Snapshots that real members of four versions streamed, beside what those members and the
-/// official tools said of them. How they were made is in the README next to them.
+/// Compares the reader with the values that four etcd versions and their tools reported for real
+/// snapshots. The README next to the files explains how they were made.
 final class GoldenSnapshotsTest {
 
     @TempDir Path directory;
 
     @ParameterizedTest
     @MethodSource("dev.quorate.backup.snapshot.GoldenSnapshot#names")
-    void saysWhatEtcdSaid(String name) throws Exception {
+    void reportsSameValuesAsEtcd(String name) throws Exception {
         var golden = new GoldenSnapshot(name);
         var expected = golden.properties();
 
@@ -45,7 +45,7 @@ final class GoldenSnapshotsTest {
 
     @ParameterizedTest
     @MethodSource("dev.quorate.backup.snapshot.GoldenSnapshot#names")
-    void computesTheHashesThatTheMemberAnswered(String name) throws Exception {
+    void computesSameHashesAsMember(String name) throws Exception {
         var golden = new GoldenSnapshot(name);
 
         try (var snapshot = SnapshotFile.open(golden.unpack(directory))) {
@@ -70,7 +70,7 @@ final class GoldenSnapshotsTest {
         if (minor(name).compareTo("3.6") < 0) {
             return report.totalEntries();
         }
-        // The official count takes the empty entry of a revision bump for a key.
+        // etcd's tools count the empty entry of a revision bump as a key.
         return name.endsWith("bumped") ? report.keys() + 1 : report.keys();
     }
 }

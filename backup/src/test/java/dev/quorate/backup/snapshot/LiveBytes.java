@@ -2,9 +2,9 @@ package dev.quorate.backup.snapshot;
 
 import java.util.BitSet;
 
-/// Which bytes of a sound file carry meaning: a second, plain reading of the format that trusts
-/// every offset. Left out are free pages, the unused ends of pages, numbers that etcd leaves at
-/// zero, and how many further pages a page owns.
+/// Finds the meaningful bytes of an intact file, using an independent parser that trusts all
+/// offsets. It excludes free pages, unused ends of pages, fields that etcd leaves at zero, and
+/// overflow counts.
 final class LiveBytes {
 
     private static final int PAGE_BYTES = 4096;

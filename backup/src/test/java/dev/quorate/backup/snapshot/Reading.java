@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/// What the reader says of a file, in one word where tests ask for no more.
+/// Shorthand for verifying snapshot files in tests.
 public final class Reading {
 
     private Reading() {}
@@ -19,12 +19,12 @@ public final class Reading {
             return switch (snapshot.verify(TrailerRule.REQUIRED)) {
                 case SnapshotVerdict.Sound(var report) -> report;
                 case SnapshotVerdict.Unsound(var findings) ->
-                        throw new AssertionError("unsound: " + findings);
+                        throw new AssertionError("verification failed: " + findings);
             };
         }
     }
 
-    /// What is wrong with a file that shall have its trailer, whether it shows at opening or later.
+    /// Returns the findings from opening and verifying a file that must have a trailer.
     public static List<Corruption> findings(Path file) throws IOException, InterruptedException {
         return findings(file, TrailerRule.REQUIRED);
     }

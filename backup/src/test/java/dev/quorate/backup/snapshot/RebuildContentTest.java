@@ -31,14 +31,14 @@ import java.util.OptionalLong;
 import java.util.Random;
 import java.util.stream.LongStream;
 
-/// What a rebuilt file holds beside history, and in which shape.
+/// Tests the page layout of rebuilt files and their content other than the key history.
 final class RebuildContentTest {
 
     @TempDir Path directory;
 
     @ParameterizedTest
     @ValueSource(ints = {1024, 2048, 4096, 8192, 16 * 1024, 32 * 1024, 64 * 1024})
-    void anyPageSize(int pageBytes) throws Exception {
+    void writesEveryPageSize(int pageBytes) throws Exception {
         var history = new RandomHistory(new Random(1), 3000, 500, 20);
         try (var file = SnapshotFile.open(history.builder(2000).build().write(directory))) {
             var plan =
@@ -55,9 +55,9 @@ final class RebuildContentTest {
         }
     }
 
-    /// Every number of entries around which a page, or a level of pages, is just full.
+    /// Covers the entry counts at which a page or a tree level becomes full.
     @Test
-    void anyNumberOfEntries() throws Exception {
+    void writesAnyNumberOfEntries() throws Exception {
         var base = SnapshotBuilder.empty().build().write(directory);
         try (var file = SnapshotFile.open(base)) {
             for (int count = 1; count < 3000; count += 1 + count / 40) {
@@ -76,7 +76,7 @@ final class RebuildContentTest {
     }
 
     @Test
-    void valuesOfAnySize() throws Exception {
+    void writesValuesOfAnySize() throws Exception {
         var events = new ArrayList<Event>();
         var values = new HashMap<Long, Integer>();
         long revision = 1;
@@ -110,7 +110,7 @@ final class RebuildContentTest {
     }
 
     @Test
-    void aStoreWithoutAnyKey() throws Exception {
+    void writesEmptyStore() throws Exception {
         try (var file = SnapshotFile.open(SnapshotBuilder.empty().build().write(directory))) {
             var rebuilt = write(Rebuild.from(file));
 
@@ -120,7 +120,7 @@ final class RebuildContentTest {
     }
 
     @Test
-    void keepsAllOtherBucketsAsTheyAre() throws Exception {
+    void copiesOtherBucketsUnchanged() throws Exception {
         var builder =
                 SnapshotBuilder.small()
                         .record("authUsers", "root", SnapshotBuilder.utf8("{}"))
@@ -147,7 +147,7 @@ final class RebuildContentTest {
 
     @ParameterizedTest
     @ValueSource(ints = {100, 700, 2100, 4096, 9000})
-    void leavesNoMoreThanAThirdOfAFileEmpty(int valueBytes) throws Exception {
+    void wastesAtMostAThirdOfFile(int valueBytes) throws Exception {
         try (var file = SnapshotFile.open(SnapshotBuilder.small().build().write(directory))) {
             var puts = puts(1000, 15, valueBytes);
 
@@ -158,7 +158,7 @@ final class RebuildContentTest {
     }
 
     @Test
-    void givesKeysTheirLeaseBack() throws Exception {
+    void addsMissingLeaseRecords() throws Exception {
         var events = new ArrayList<Event>();
         events.add(put(16, "a", 100));
         events.add(put(17, "b", -5));
@@ -201,20 +201,21 @@ final class RebuildContentTest {
     }
 
     @Test
-    void bringsBackLeasesThatNoKeyHangsOn() throws Exception {
-        var rebuilt = withLeaseSevenOfNineSeconds(said(9, -5, 7, 100, 300));
+    void restoresLeasesWithoutKeys() throws Exception {
+        var rebuilt = withLeaseSevenOfNineSeconds(knownLeases(9, -5, 7, 100, 300));
 
         assertThat(leases(rebuilt)).isEqualTo(Map.of(7L, 9L, -5L, 9L, 100L, 9L, 300L, 9L));
         assertThat(rebuilt.leasesAdded()).isEqualTo(3);
     }
 
     @Test
-    void aLeaseHasAnotherTimeThanInTheBaseOnlyWhereItIsKnownToLiveWithThat() throws Exception {
-        assertThat(leases(withLeaseSevenOfNineSeconds(said(60, 7)))).isEqualTo(Map.of(7L, 60L));
-        assertThat(leases(withLeaseSevenOfNineSeconds(said(60)))).isEqualTo(Map.of(7L, 9L));
+    void overridesTtlOnlyForLeaseKnownToExist() throws Exception {
+        assertThat(leases(withLeaseSevenOfNineSeconds(knownLeases(60, 7))))
+                .isEqualTo(Map.of(7L, 60L));
+        assertThat(leases(withLeaseSevenOfNineSeconds(knownLeases(60)))).isEqualTo(Map.of(7L, 9L));
     }
 
-    private static LeaseTtls said(long seconds, long... living) {
+    private static LeaseTtls knownLeases(long seconds, long... living) {
         return new LeaseTtls() {
             @Override
             public OptionalLong grantedSeconds(long lease) {
@@ -242,7 +243,7 @@ final class RebuildContentTest {
     }
 
     @Test
-    void anyNumberOfLeases() throws Exception {
+    void writesAnyNumberOfLeases() throws Exception {
         var events = new ArrayList<Event>();
         for (int i = 0; i < 5000; i++) {
             events.add(put(16 + i, "key-" + i % 4000, 1L << 40 | i % 3000));
@@ -315,7 +316,7 @@ final class RebuildContentTest {
         return contents;
     }
 
-    /// bbolt fails on an inner page with one child when it next deletes something below it.
+    /// bbolt fails when it deletes a key under a branch page that has only one child.
     private static void requireTwoChildren(Path file, int pageBytes) throws IOException {
         var bytes = ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.LITTLE_ENDIAN);
         for (int page = 2 * pageBytes; page + pageBytes <= bytes.capacity(); page += pageBytes) {

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
 
-/// Builds small snapshot files page by page, whole ones; [SnapshotBytes] then does them harm.
+/// Builds small valid snapshot files page by page. Tests corrupt them with [SnapshotBytes].
 public final class SnapshotBuilder {
 
     private final TreeMap<String, TreeMap<byte[], Record>> buckets = new TreeMap<>();
@@ -25,7 +25,7 @@ public final class SnapshotBuilder {
     /// @param type 1 for a bucket
     record Record(byte[] key, byte[] value, int type) {}
 
-    /// A file with the buckets that every etcd has, and nothing in them but what a boot leaves.
+    /// Returns a file with etcd's standard buckets, as they are after the first start.
     public static SnapshotBuilder empty() {
         var builder = new SnapshotBuilder();
         for (var bucket :
@@ -50,7 +50,7 @@ public final class SnapshotBuilder {
                 .record("members", "8e9e05c52164694d", utf8("{\"id\":1}"));
     }
 
-    /// A file with a little history: puts, an overwrite, a deletion, on several leaves.
+    /// Returns a file with a short history on several leaves: puts, an overwrite and a deletion.
     public static SnapshotBuilder small() {
         var builder = empty().leafRecordsMax(4);
         for (int i = 0; i < 12; i++) {
@@ -64,19 +64,20 @@ public final class SnapshotBuilder {
         return this;
     }
 
-    /// Cuts buckets into leaves of so many records, under as many levels of branches as that takes.
+    /// Limits the records per leaf. Branch levels are added as needed.
     public SnapshotBuilder leafRecordsMax(int records) {
         leafRecordsMax = records;
         return this;
     }
 
-    /// Keeps the `key` bucket inside the list of buckets, as in a very small cluster.
+    /// Stores the `key` bucket inline, as in a very small cluster.
     public SnapshotBuilder inlineKeys() {
         inlineKeys = true;
         return this;
     }
 
-    /// Writes the list of free pages, as on systems other than Linux, with so many of them.
+    /// Writes a freelist with the given number of free pages, as etcd does on systems other than
+    /// Linux.
     public SnapshotBuilder freelist(int pagesFree) {
         freelist = true;
         freePages = pagesFree;

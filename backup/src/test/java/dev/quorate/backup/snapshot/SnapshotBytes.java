@@ -10,7 +10,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 
-/// A snapshot file in memory, to be damaged at a chosen place.
+/// An in-memory snapshot file that tests can corrupt at chosen offsets.
 public final class SnapshotBytes {
 
     private byte[] bytes;
@@ -71,12 +71,12 @@ public final class SnapshotBytes {
         return buffer().getInt(offset);
     }
 
-    /// Offset of the page where the list of buckets begins.
+    /// Returns the offset of the root bucket's page.
     public int rootOffset() {
         return (int) longAt(32) * pageBytes;
     }
 
-    /// Offset of the header of a bucket: the value of its element in the list.
+    /// Returns the offset of a bucket's header, which is its value in the root bucket.
     public int bucketOffset(String name) {
         int root = rootOffset();
         for (int i = 0; i < (buffer().getShort(root + 10) & 0xFFFF); i++) {
@@ -90,12 +90,12 @@ public final class SnapshotBytes {
         throw new IllegalArgumentException("no bucket " + name);
     }
 
-    /// Offset of the first page of a bucket that is not inline.
+    /// Returns the offset of the root page of a bucket that is not inline.
     public int treeOffset(String name) {
         return (int) longAt(bucketOffset(name)) * pageBytes;
     }
 
-    /// Makes the checksums of both meta pages right again.
+    /// Recomputes the checksums of both meta pages.
     public SnapshotBytes sealMeta() {
         for (int page = 0; page < 2; page++) {
             int offset = page * pageBytes;
@@ -104,7 +104,7 @@ public final class SnapshotBytes {
         return this;
     }
 
-    /// Makes the trailer right again, so that only the structure can tell.
+    /// Recomputes the trailer, so that only the structure checks can detect corruption.
     public SnapshotBytes sealTrailer() {
         return resize(bytes.length - 32).appendTrailer();
     }

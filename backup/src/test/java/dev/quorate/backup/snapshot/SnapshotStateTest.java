@@ -22,7 +22,7 @@ final class SnapshotStateTest {
     @TempDir Path directory;
 
     @Test
-    void readsTheSmallBuckets() throws Exception {
+    void readsMetadataBuckets() throws Exception {
         var file =
                 SnapshotBuilder.small()
                         .compacted(9, 6)
@@ -79,7 +79,7 @@ final class SnapshotStateTest {
     }
 
     @Test
-    void givesAnyBucketAsBytes() throws Exception {
+    void readsRawRecordsOfAnyBucket() throws Exception {
         var file = SnapshotBuilder.small().build().write(directory);
 
         try (var snapshot = SnapshotFile.open(file)) {
@@ -101,7 +101,7 @@ final class SnapshotStateTest {
     }
 
     @Test
-    void readsAStoreThatWasNeverWritten() throws Exception {
+    void readsEmptyStore() throws Exception {
         var report = Reading.sound(SnapshotBuilder.empty().build().write(directory));
 
         assertThat(report.revision()).isEqualTo(1);
@@ -110,7 +110,7 @@ final class SnapshotStateTest {
     }
 
     @Test
-    void takesACompactionBeyondTheLastEntryForTheRevision() throws Exception {
+    void usesCompactRevisionAboveLastEntryAsRevision() throws Exception {
         var file = SnapshotBuilder.small().compacted(18, 18).build().write(directory);
 
         assertThat(Reading.sound(file).revision()).isEqualTo(18);
@@ -120,18 +120,18 @@ final class SnapshotStateTest {
     }
 
     @Test
-    void refusesACompactionThatFinishedBeforeItBegan() throws Exception {
+    void rejectsFinishedCompactionAboveScheduled() throws Exception {
         refuses(SnapshotBuilder.small().compacted(4, 5));
     }
 
     @Test
-    void refusesANegativeCompactRevision() throws Exception {
+    void rejectsNegativeCompactRevision() throws Exception {
         refuses(SnapshotBuilder.small().compacted(-4, -4));
     }
 
     @ParameterizedTest
     @ValueSource(ints = {0, 7, 9})
-    void refusesANumberOfAnotherLength(int length) throws Exception {
+    void rejectsNumberOfWrongLength(int length) throws Exception {
         refuses(SnapshotBuilder.small().record("meta", "consistent_index", new byte[length]));
         refuses(SnapshotBuilder.small().record("auth", "authRevision", new byte[length]));
         refuses(SnapshotBuilder.small().record("auth", "authEnabled", new byte[length]));
@@ -139,7 +139,7 @@ final class SnapshotStateTest {
     }
 
     @Test
-    void refusesALeaseUnderAnotherId() throws Exception {
+    void rejectsLeaseWithMismatchedKey() throws Exception {
         refuses(
                 SnapshotBuilder.small()
                         .record(
@@ -150,17 +150,17 @@ final class SnapshotStateTest {
     }
 
     @Test
-    void refusesAMemberWhoseIdIsNone() throws Exception {
+    void rejectsInvalidMemberId() throws Exception {
         refuses(SnapshotBuilder.small().record("members", "no id", new byte[1]));
     }
 
     @Test
-    void refusesARecordOfAnAbsurdSize() throws Exception {
+    void rejectsOversizedRecord() throws Exception {
         refuses(SnapshotBuilder.small().record("cluster", "clusterVersion", new byte[2 << 20]));
     }
 
     @Test
-    void refusesRecordsThatTogetherWouldFillTheHeap() throws Exception {
+    void rejectsRecordsAboveTotalSizeLimit() throws Exception {
         var builder = SnapshotBuilder.small();
         for (int id = 1; id <= 9; id++) {
             builder = builder.record("members", "a" + id, new byte[1 << 20]);

@@ -22,9 +22,8 @@ import java.util.Random;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/// Merges that went wrong, as a writer with a fault would leave them. What checks a merge must see
-/// each of them: HashKV against a member's answer always, the structure check or the contiguity of
-/// events where they can.
+/// Simulates the output of a faulty merge. HashKV must detect every fault; the structure and
+/// contiguity checks detect those that they can.
 final class WrongMergeTest {
 
     private static final long BASE = 10;
@@ -40,27 +39,27 @@ final class WrongMergeTest {
     }
 
     @Test
-    void theRightMergePasses() throws Exception {
+    void acceptsCorrectMerge() throws Exception {
         assertThat(written().findings()).isEmpty();
         assertThat(written().hashes()).isEqualTo(expectedHashes());
     }
 
     @Test
-    void aDroppedChange() throws Exception {
+    void detectsDroppedChange() throws Exception {
         changes.remove(last(change -> change.sub() == 2));
 
         assertThat(written().hashes()).isNotEqualTo(expectedHashes());
     }
 
     @Test
-    void aDroppedLastChange() throws Exception {
+    void detectsDroppedLastChange() throws Exception {
         changes.removeLast();
 
         assertThat(written().hashes()).isNotEqualTo(expectedHashes());
     }
 
     @Test
-    void swappedChangesOfOneRevision() throws Exception {
+    void detectsSwappedChangesWithinRevision() throws Exception {
         var second = last(change -> change.sub() == 1);
         int at = changes.indexOf(second);
         var first = changes.get(at - 1);
@@ -71,7 +70,7 @@ final class WrongMergeTest {
     }
 
     @Test
-    void aWrongVersion() throws Exception {
+    void detectsWrongVersion() throws Exception {
         replace(
                 last(change -> change.version() > 1),
                 change ->
@@ -89,9 +88,9 @@ final class WrongMergeTest {
         assertThat(written().hashes()).isNotEqualTo(expectedHashes());
     }
 
-    /// One that says that the key is new also contradicts what was there before.
+    /// Version 1 marks a new key, which also contradicts the earlier history.
     @Test
-    void aVersionThatBeginsAnew() throws Exception {
+    void detectsVersionResetToOne() throws Exception {
         replace(
                 last(change -> change.version() > 1),
                 change ->
@@ -113,14 +112,14 @@ final class WrongMergeTest {
     }
 
     @Test
-    void aMissingTombstone() throws Exception {
+    void detectsMissingTombstone() throws Exception {
         changes.remove(last(Change::deleted));
 
         assertThat(written().hashes()).isNotEqualTo(expectedHashes());
     }
 
     @Test
-    void aDeletionThatWasStoredAsPut() throws Exception {
+    void detectsDeletionStoredAsPut() throws Exception {
         var deletion = last(Change::deleted);
         int at = changes.indexOf(deletion);
         var builder = SnapshotBuilder.empty();
@@ -137,7 +136,7 @@ final class WrongMergeTest {
     }
 
     @Test
-    void aRevisionThatIsNotThatOfItsValue() throws Exception {
+    void detectsRevisionKeyThatContradictsValue() throws Exception {
         var put = last(change -> !change.deleted());
         var builder = SnapshotBuilder.empty();
         for (var change : changes) {
@@ -154,7 +153,7 @@ final class WrongMergeTest {
     }
 
     @Test
-    void aCompactionThatKeptTooLittle() throws Exception {
+    void detectsCompactionThatDroppedLiveKey() throws Exception {
         var alive = history.newestPuts(history.revision());
         var kept = last(alive::contains);
         long at = kept.main();
@@ -167,9 +166,9 @@ final class WrongMergeTest {
         }
     }
 
-    /// The events themselves were tampered with, and are as contiguous as the true ones.
+    /// The events were modified but are still contiguous.
     @Test
-    void anotherValueInTheLog() throws Exception {
+    void detectsModifiedValueInLog() throws Exception {
         var put = last(change -> !change.deleted());
         UnaryOperator<List<Change>> tampered =
                 all ->
@@ -195,7 +194,7 @@ final class WrongMergeTest {
         }
     }
 
-    /// @param hashes without a compaction, and with one in the middle
+    /// @param hashes one without compaction, and one with a compaction in the middle
     private record Written(
             List<Corruption> findings, List<Corruption> warnings, List<HashKv> hashes) {}
 

@@ -14,9 +14,9 @@ import java.net.URI;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/// An S3 server that a test plays on this machine.
+/// A minimal fake S3 server on the loopback interface.
 public final class LocalS3 {
-    /// How it lists a bucket without objects.
+    /// The listing of an empty bucket.
     public static final String NOTHING =
             """
             <?xml version="1.0" encoding="UTF-8"?>
@@ -27,7 +27,7 @@ public final class LocalS3 {
 
     private LocalS3() {}
 
-    /// Answers whatever is asked with a document, until it is stopped.
+    /// Starts a server that responds to every request with a document.
     public static HttpServer serve(Supplier<String> document) throws IOException {
         var server =
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);

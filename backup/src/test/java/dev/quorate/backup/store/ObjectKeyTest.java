@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ObjectKeyTest {
     @ParameterizedTest
     @ValueSource(strings = {"a", "prod/cluster.json", "log/0-1/00000000000000000001-x_y=.z", "-"})
-    void takesWhatAllStoresTreatAlike(String text) {
+    void acceptsPortableKeys(String text) {
         assertThat(new ObjectKey(text)).hasToString(text);
     }
 
@@ -42,14 +42,14 @@ class ObjectKeyTest {
                 "a*b",
                 "~"
             })
-    void refusesEverythingElse(String text) {
+    void rejectsOtherKeys(String text) {
         assertThatThrownBy(() -> new ObjectKey(text)).isInstanceOf(IllegalArgumentException.class);
         assertThat(ObjectKey.ofListed(text)).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(ints = {201, 501})
-    void refusesWhatIsTooLong(int length) {
+    void rejectsOverlongKeys(int length) {
         assertThatThrownBy(() -> new ObjectKey("a".repeat(length)))
                 .isInstanceOf(IllegalArgumentException.class);
     }

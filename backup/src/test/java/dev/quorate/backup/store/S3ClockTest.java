@@ -17,19 +17,19 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Optional;
 
-/// Each answer of a server tells its time.
+/// Tests clock skew detection from the `Date` response header.
 class S3ClockTest {
     @Test
-    void tellsHowFarTheClocksAreApart() throws Exception {
-        assertThat(aheadOfOneThatIs(Duration.ZERO)).contains(Duration.ZERO);
-        assertThat(aheadOfOneThatIs(Duration.ofHours(1)).orElseThrow())
+    void reportsClockSkew() throws Exception {
+        assertThat(measuredSkew(Duration.ZERO)).contains(Duration.ZERO);
+        assertThat(measuredSkew(Duration.ofHours(1)).orElseThrow())
                 .isBetween(Duration.ofMinutes(-60), Duration.ofMinutes(-59));
-        assertThat(aheadOfOneThatIs(Duration.ofHours(-1)).orElseThrow())
+        assertThat(measuredSkew(Duration.ofHours(-1)).orElseThrow())
                 .isBetween(Duration.ofMinutes(59), Duration.ofMinutes(61));
     }
 
-    /// @param ahead how far the server's clock is ahead of ours
-    private static Optional<Duration> aheadOfOneThatIs(Duration ahead) throws Exception {
+    /// @param ahead how far the server's clock is ahead of the local clock
+    private static Optional<Duration> measuredSkew(Duration ahead) throws Exception {
         try (var server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
                 var store = LocalS3.open(server.getLocalPort())) {
             Thread.ofVirtual().start(() -> answer(server, ahead));
@@ -41,7 +41,7 @@ class S3ClockTest {
         }
     }
 
-    /// The JDK's own server tells no other time than the right one.
+    /// Uses a raw socket, because the JDK's HTTP server always sends the real time.
     private static void answer(ServerSocket server, Duration ahead) {
         try {
             while (true) {
@@ -70,7 +70,7 @@ class S3ClockTest {
                 }
             }
         } catch (IOException closed) {
-            // The test has its answer.
+            // The test has finished.
         }
     }
 }

@@ -2,7 +2,7 @@ package dev.quorate.backup.store;
 
 import java.util.SplittableRandom;
 
-/// Bytes that do not compress and differ with their seed.
+/// Incompressible test data, determined by a seed.
 public final class Sample {
     private static final int CHUNK_BYTES = 1 << 16;
 
@@ -14,7 +14,7 @@ public final class Sample {
         return bytes;
     }
 
-    /// A stream of any length that is never in memory.
+    /// Generates content of any length without holding it in memory.
     public static ObjectSource stream(long seed, long length) {
         return out -> {
             var chunk = bytes(seed, CHUNK_BYTES);

@@ -5,47 +5,47 @@ import java.io.InputStream;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// A store as it is, for tests in which some of it is otherwise.
+/// Delegates to another store, so that tests can override single methods.
 public abstract class StoreAround implements BackupStore {
-    private final BackupStore sound;
+    private final BackupStore delegate;
 
-    protected StoreAround(BackupStore sound) {
-        this.sound = sound;
+    protected StoreAround(BackupStore delegate) {
+        this.delegate = delegate;
     }
 
     @Override
     public PutResult put(ObjectKey key, ObjectSource source, PutCondition condition)
             throws IOException, InterruptedException {
-        return sound.put(key, source, condition);
+        return delegate.put(key, source, condition);
     }
 
     @Override
     public InputStream open(ObjectKey key, long offset) throws IOException {
-        return sound.open(key, offset);
+        return delegate.open(key, offset);
     }
 
     @Override
     public Stream<StoredObject> list(String folder) throws IOException {
-        return sound.list(folder);
+        return delegate.list(folder);
     }
 
     @Override
     public Optional<StoredObject> find(ObjectKey key) throws IOException {
-        return sound.find(key);
+        return delegate.find(key);
     }
 
     @Override
     public void delete(ObjectKey key) throws IOException {
-        sound.delete(key);
+        delegate.delete(key);
     }
 
     @Override
     public StoreCapabilities capabilities() {
-        return sound.capabilities();
+        return delegate.capabilities();
     }
 
     @Override
     public void close() {
-        sound.close();
+        delegate.close();
     }
 }

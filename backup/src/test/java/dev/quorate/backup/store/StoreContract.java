@@ -37,20 +37,20 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 
-/// What every store must do, whatever lies behind it. An implementation gives a place of its own to
-/// every test.
+/// The tests that every [BackupStore] must pass. An implementation gives each test its own empty
+/// location.
 @Timeout(180)
 public interface StoreContract {
     int PART = StoreSettings.PART_BYTES_MIN;
 
-    /// An empty place.
+    /// Returns an empty location.
     StoreAddress address();
 
-    /// With parts of [#PART] bytes.
+    /// Returns settings with a part size of [#PART].
     StoreSettings settings();
 
-    /// How often sixteen writers meet: often enough that a store that looks before it writes is
-    /// caught.
+    /// Returns the number of 16-writer races, enough to catch a store that checks and then writes
+    /// non-atomically.
     int raceRounds();
 
     private BackupStore open() {
@@ -71,7 +71,7 @@ public interface StoreContract {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 70_000, PART - 1, PART, PART + 1, 2 * PART, 2 * PART + 1})
-    default void readsBackWhatWasPut(int length) throws Exception {
+    default void readsBackStoredObject(int length) throws Exception {
         try (var store = open()) {
             var key = new ObjectKey("prod/data.zst");
             var bytes = Sample.bytes(length, length);
@@ -124,7 +124,7 @@ public interface StoreContract {
 
     @ParameterizedTest
     @ValueSource(ints = {3, PART + 3})
-    default void neverOverwritesOtherBytes(int length) throws Exception {
+    default void neverOverwritesDifferentContent(int length) throws Exception {
         try (var store = open()) {
             var key = new ObjectKey("prod/manifest.json");
             var first = Sample.bytes(1, length);
@@ -142,7 +142,7 @@ public interface StoreContract {
 
     @ParameterizedTest
     @ValueSource(ints = {3, PART + 3})
-    default void storesTheSameBytesAgain(int length) throws Exception {
+    default void acceptsRepeatedPutOfSameContent(int length) throws Exception {
         try (var store = open()) {
             var key = new ObjectKey("prod/manifest.json");
             var source = ObjectSource.of(Sample.bytes(1, length));
@@ -154,7 +154,7 @@ public interface StoreContract {
 
     @ParameterizedTest
     @ValueSource(ints = {3, PART + 3})
-    default void replacesWhenToldTo(int length) throws Exception {
+    default void replacesObjectOnUnconditionalPut(int length) throws Exception {
         try (var store = open()) {
             var key = new ObjectKey("prod/cluster.json");
             store.put(key, ObjectSource.of(new byte[] {1}), PutCondition.ALWAYS);
@@ -175,11 +175,11 @@ public interface StoreContract {
     }
 
     @Test
-    default void letsOneOfFourWritersOfManyPartsWin() throws Exception {
+    default void letsOneOfFourMultipartWritersWin() throws Exception {
         race(new ObjectKey("prod/data.zst"), 4, PART + 100);
     }
 
-    /// All of them have written their bytes before the first may publish.
+    /// All writers finish writing before the first one may publish.
     private void race(ObjectKey key, int writers, int length) throws Exception {
         try (var store = open();
                 var threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -215,7 +215,7 @@ public interface StoreContract {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 3, 2 * PART + 3})
-    default void showsNothingOfASourceThatFails(int length) throws Exception {
+    default void publishesNothingWhenSourceFails(int length) throws Exception {
         try (var store = open()) {
             var key = new ObjectKey("prod/data.zst");
             var failure = new IOException("the member went away");
@@ -236,7 +236,7 @@ public interface StoreContract {
     }
 
     @Test
-    default void showsNothingOfACompressorThatIsClosedOnTheWayOutOfAFailure() throws Exception {
+    default void publishesNothingWhenFailingSourceClosesStream() throws Exception {
         try (var store = open()) {
             var key = new ObjectKey("prod/data.zst");
 
@@ -257,7 +257,7 @@ public interface StoreContract {
     }
 
     @Test
-    default void showsNothingOfAWriterThatWasKilled() throws Exception {
+    default void publishesNothingWhenWriterIsKilled() throws Exception {
         var writer =
                 StoreProcess.start(
                         address(),
@@ -308,12 +308,12 @@ public interface StoreContract {
     @Tag("full")
     @Timeout(900)
     @Test
-    default void streamsTwoGibibytesThroughTheHeapOfTheCommandLine() throws Exception {
+    default void streamsTwoGibibytesWithDefaultHeap() throws Exception {
         throughASmallHeap((2L << 30) + 1, "-Xmx256m");
     }
 
     @Test
-    default void letsAnInterruptedWriterGo() throws Exception {
+    default void stopsPutWhenInterrupted() throws Exception {
         try (var store = open();
                 var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             var key = new ObjectKey("prod/data.zst");
@@ -341,7 +341,7 @@ public interface StoreContract {
     }
 
     @Test
-    default void listsMoreThanAPageInTheOrderOfKeys() throws Exception {
+    default void listsMultiplePagesInKeyOrder() throws Exception {
         try (var store = open()) {
             var expected =
                     IntStream.range(0, 1_050).mapToObj("log/a/%020d-x.qlog"::formatted).toList();
@@ -378,9 +378,10 @@ public interface StoreContract {
         assertThat(stored).isEqualTo(keys.size());
     }
 
-    /// A directory sorts before its neighbours by its bare name, a key by what follows the slash.
+    /// By name alone a directory would sort before its siblings, but keys sort by the slash and
+    /// what follows.
     @Test
-    default void ordersByWholeKeysAndNotByNamesOfDirectories() throws Exception {
+    default void ordersByFullKey() throws Exception {
         try (var store = open()) {
             var expected = List.of("a-b/x", "a.json", "a/b-c", "a/b/y", "a/b0", "a0", "b");
             putAll(store, expected.reversed());
@@ -391,7 +392,7 @@ public interface StoreContract {
     }
 
     @Test
-    default void doesNotListANeighbourWhoseNameBeginsAlike() throws Exception {
+    default void doesNotListSiblingWithSamePrefix() throws Exception {
         try (var store = open()) {
             putAll(store, List.of("prod/etcd/a", "prod/etcd-events/b"));
 
@@ -403,7 +404,7 @@ public interface StoreContract {
     }
 
     @Test
-    default void deletesWhatIsThereAndMindsNothingElse() throws Exception {
+    default void deletesObjectAndIgnoresMissingOne() throws Exception {
         try (var store = open()) {
             var gone = new ObjectKey("prod/a/gone");
             putAll(store, List.of("prod/a/gone", "prod/kept"));
@@ -419,7 +420,7 @@ public interface StoreContract {
     }
 
     @Test
-    default void takesTheLongestKey() throws Exception {
+    default void acceptsLongestKey() throws Exception {
         try (var store = open()) {
             var longest = "k".repeat(200) + "/" + "l".repeat(200) + "/" + "m".repeat(98);
             assertThat(longest).hasSize(ObjectKey.LENGTH_MAX);
@@ -432,10 +433,9 @@ public interface StoreContract {
         }
     }
 
-    /// What was never asked for counts as honoured: it takes an object of one part and one of
-    /// several.
+    /// Unprobed capabilities count as supported, so write one single-part and one multipart object.
     @Test
-    default void saysThatItHonoursConditions() throws Exception {
+    default void reportsSupportForConditionalWrites() throws Exception {
         try (var store = open()) {
             store.put(new ObjectKey("prod/a"), ObjectSource.of(new byte[] {7}), IF_ABSENT);
             store.put(new ObjectKey("prod/b"), ObjectSource.of(new byte[2 * PART]), IF_ABSENT);

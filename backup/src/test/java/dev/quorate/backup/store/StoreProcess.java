@@ -11,13 +11,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// A process of its own that uses a store: to be killed, or to have a small heap.
+/// Uses a store from a separate process, which a test can kill or give a small heap.
 public final class StoreProcess {
     private static final String KEYS_OF_THE_STORE = "QUORATE_TEST_STORE_KEYS";
 
     private StoreProcess() {}
 
-    /// Starts it with nothing of our environment; without keys it has to look for some.
+    /// Starts the process with an empty environment. Without keys, it searches the default
+    /// credential sources.
     public static Process start(
             StoreAddress address,
             Optional<S3Keys> keys,
@@ -44,7 +45,7 @@ public final class StoreProcess {
         return process.start();
     }
 
-    /// The next line that it prints; empty at its end.
+    /// Returns the next output line with a prefix, or empty at the end of the output.
     public static Optional<String> line(BufferedReader output, String prefix) throws IOException {
         for (var line = output.readLine(); line != null; line = output.readLine()) {
             if (line.startsWith(prefix)) {

@@ -268,7 +268,7 @@ class CertsRenewCommandTest {
             strings = {
                 "certs renew --all --yes",
                 "certs issue app",
-                "member quarantine purge local-1 aside-20260101T120000Z-removed --yes"
+                "member quarantine purge local-1 quarantine-20260101T120000Z-removed --yes"
             })
     void waitOptionWaitsForTheLock(String line) throws Exception {
         assertThat(runWhileLocked(() -> {}, line).err()).doesNotContain("the cluster is locked");

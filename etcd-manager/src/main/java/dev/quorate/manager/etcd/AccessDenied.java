@@ -5,32 +5,33 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
 
-/// How a command says that the cluster's own users and roles do not let Quorate do something.
+/// Builds the error for a request that etcd's authentication denies to Quorate.
 ///
-/// etcd takes the common name of a client's certificate for its user (`server/auth/store.go`,
-/// AuthInfoFromTLS), and once authentication is on it asks the role `root` of whoever streams a
-/// snapshot, hashes or changes members.
+/// etcd uses the common name of the client certificate as the user name (`server/auth/store.go`,
+/// AuthInfoFromTLS). With authentication enabled, snapshots, hashes and membership changes require
+/// the `root` role.
 public final class AccessDenied {
     private AccessDenied() {}
 
-    /// @param said by etcd, with the call that it refused
-    /// @param unchanged what is as it was
-    public static OperatorException of(String cluster, String said, String unchanged) {
+    /// @param etcdError etcd's error message, including the denied call
+    /// @param unchanged a sentence that says what was not changed
+    public static OperatorException of(String cluster, String etcdError, String unchanged) {
         return new OperatorException(
                 Failure.REFUSED,
                 ErrorCode.ETCD_DENIED,
-                "authentication is on in %s, and it does not let user %s do this: %s"
-                        .formatted(cluster, ClusterPki.OWN_CLIENT, said),
+                "etcd denied access to user %s (authentication is enabled in cluster \"%s\"): %s"
+                        .formatted(ClusterPki.OWN_CLIENT, cluster, etcdError),
                 unchanged,
                 remedy(cluster));
     }
 
-    /// What gives Quorate the rights that it needs.
+    /// Returns the commands that grant Quorate's user the `root` role.
     public static String remedy(String cluster) {
-        return "as etcd's root user: quorate etcdctl -c %s -- --user root user add %s --no-password,"
-                        .formatted(cluster, ClusterPki.OWN_CLIENT)
-                + " then quorate etcdctl -c %s -- --user root user grant-role %s root; then run the"
-                        .formatted(cluster, ClusterPki.OWN_CLIENT)
-                + " same command again";
+        var etcdctl = "quorate etcdctl -c %s -- --user root user ".formatted(cluster);
+        return etcdctl
+                + "add %s --no-password\n".formatted(ClusterPki.OWN_CLIENT)
+                + etcdctl
+                + "grant-role %s root  # then run the same command again"
+                        .formatted(ClusterPki.OWN_CLIENT);
     }
 }

@@ -8,18 +8,19 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// An alarm of etcd, and the member that raised it. It outlasts that member: etcd heeds it until
-/// somebody disarms it.
+/// An etcd alarm and the member that raised it. The alarm stays active until it is disarmed, even
+/// if that member is removed.
 ///
-/// @param member [MemberId#NONE] where etcd cannot tell whose copy of the data is wrong
-/// @param name as `etcdctl alarm list` has it, such as `NOSPACE`
+/// @param member [MemberId#NONE] if etcd cannot tell which member's data is wrong
+/// @param name as shown by `etcdctl alarm list`, such as `NOSPACE`
 public record Alarm(MemberId member, String name) {
-    /// Go's text form of AlarmMember, whose spacing varies from build to build since 3.7
-    /// (`server/etcdserver/api/v3rpc/maintenance.go`, Status). It leaves out an id of 0.
+    /// Go's text form of AlarmMember. Since 3.7 its spacing varies between builds
+    /// (`server/etcdserver/api/v3rpc/maintenance.go`, Status). An ID of 0 is omitted.
     private static final Pattern TEXT =
             Pattern.compile("(?:memberID:(\\d{1,20})\\s+)?alarm:(\\w+)\\s*");
 
-    /// Those among the errors of a member's status, which has all alarms of the cluster.
+    /// Parses the alarms from the errors in a member's status, which lists all alarms of the
+    /// cluster.
     public static List<Alarm> among(List<String> errors) {
         return errors.stream()
                 .map(TEXT::matcher)
@@ -33,7 +34,7 @@ public record Alarm(MemberId member, String name) {
                 .toList();
     }
 
-    /// Whether the data of this member may be what it is about.
+    /// Returns whether the alarm may apply to the given member's data.
     public boolean concerns(MemberId other) {
         return member.equals(other) || member.equals(MemberId.NONE);
     }

@@ -1,6 +1,6 @@
 package dev.quorate.manager.etcd;
 
-/// Where one member serves its clients.
+/// The client address and port of one member.
 public record Endpoint(String address, int port) {
     @Override
     public String toString() {

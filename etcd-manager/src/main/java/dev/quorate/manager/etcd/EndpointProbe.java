@@ -5,15 +5,15 @@ import dev.quorate.manager.spec.value.MemberId;
 import java.util.List;
 import java.util.Optional;
 
-/// What one member said when asked; each part may be missing on its own.
+/// The result of probing one member. Each of its checks can fail independently.
 ///
-/// @param status the member's own account
-/// @param linearizable whether a read through the quorum succeeded on this member; never on a
-///   learner, which etcd lets serve none
-/// @param serializable whether a read of the member's own data succeeded
-/// @param alarms names of raised alarms (`NOSPACE`, `CORRUPT`) that concern this member; read from
-///   `status`, so unknown when that is missing
-/// @param problem why the first missing part is missing; empty when nothing is
+/// @param status the status that the member reported
+/// @param linearizable whether a linearizable read succeeded; always false for a learner, which
+///   does not serve them
+/// @param serializable whether a serializable (local) read succeeded
+/// @param alarms the active alarms (`NOSPACE`, `CORRUPT`) that apply to this member; taken from
+///   `status`, so unknown if that is missing
+/// @param problem the error of the first failed check; empty if all succeeded
 public record EndpointProbe(
         Optional<Status> status,
         boolean linearizable,
@@ -24,14 +24,14 @@ public record EndpointProbe(
         alarms = List.copyOf(alarms);
     }
 
-    /// A member that said nothing at all.
+    /// Returns the result for a member that did not respond at all.
     public static EndpointProbe unanswered(String problem) {
         return new EndpointProbe(Optional.empty(), false, false, List.of(), problem);
     }
 
-    /// Maintenance.Status and its header. Sizes in bytes.
+    /// The response to Maintenance.Status, including its header. Sizes are in bytes.
     ///
-    /// @param leader absent when this member knows none
+    /// @param leader empty if this member knows no leader
     /// @param storageVersion empty before 3.6
     public record Status(
             long clusterId,

@@ -6,38 +6,38 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 
-/// etcd, asked one endpoint at a time: each call goes to the member that is named and to no other,
-/// and ends by its deadline.
+/// A client for etcd's cluster and maintenance APIs. Each call goes only to the given endpoint and
+/// has a deadline.
 public interface Etcd extends AutoCloseable {
-    /// What this member says of itself. Never throws: a member that does not answer is a fact. The
-    /// parts (status with alarms, a linearizable read, a serializable read) run side by side, each
-    /// with this deadline, so that a frozen member costs one deadline.
+    /// Probes a member. Failures are part of the result and are not thrown. The checks (status with
+    /// alarms, a linearizable read, a serializable read) run concurrently, so a frozen member
+    /// delays the caller by only one deadline.
     EndpointProbe probe(Endpoint endpoint, Duration deadline) throws InterruptedException;
 
-    /// The member list. Linearizable since 3.5; 3.4 answers from its own copy whatever is asked, so
-    /// `barrier` first makes a linearizable read on the same member, after which its own copy is at
-    /// least as new.
+    /// Lists the members. Linearizable listing exists since 3.5; 3.4 always answers from its local
+    /// state. `barrier` therefore first makes a linearizable read on the same member, which brings
+    /// that state up to date.
     ///
-    /// @param barrier whether the list must reflect everything that was committed before the call
+    /// @param barrier whether the list must reflect everything committed before the call
     MemberList members(Endpoint endpoint, boolean barrier, Duration deadline)
             throws EtcdException, InterruptedException;
 
-    /// One change of membership or leadership. It is never repeated by itself: when the answer is
-    /// lost the outcome is [ChangeOutcome.Unknown] and the caller looks.
+    /// Changes membership or leadership. The request is never retried: if the response is lost, the
+    /// outcome is [ChangeOutcome.Unknown] and the caller must check the member list.
     ChangeOutcome change(Endpoint endpoint, MembershipChange change, Duration deadline)
             throws InterruptedException;
 
-    /// etcd's HashKV at a revision. It stops writes on that member while it runs (research: 714 MB,
-    /// 1 s).
+    /// Calls HashKV at a revision. This blocks writes on that member while it runs (measured: 1 s
+    /// for 714 MB).
     ///
-    /// @param revision at least 1, so that samples of several members can be compared; 0 for the
-    ///   newest where nobody writes, since etcd before 3.4.27 and 3.5.10 gives no hash at the
-    ///   revision that it was compacted at
+    /// @param revision at least 1, so that the hashes of several members can be compared; or 0 for
+    ///   the latest revision of a cluster without writes, because etcd before 3.4.27 and 3.5.10
+    ///   cannot hash at the compact revision
     MemberHash hash(Endpoint endpoint, long revision, Duration deadline)
             throws EtcdException, InterruptedException;
 
-    /// Streams a snapshot of this member, including etcd's trailing SHA-256, into `sink`. The
-    /// deadline is for progress: no bytes for so long ends it.
+    /// Streams a snapshot of this member, including etcd's trailing SHA-256, into `sink`. Fails if
+    /// no bytes arrive for `idleDeadline`.
     ///
     /// @return the number of bytes written
     long snapshot(Endpoint endpoint, OutputStream sink, Duration idleDeadline)
@@ -46,7 +46,7 @@ public interface Etcd extends AutoCloseable {
     @Override
     void close();
 
-    /// A membership change that etcd can make.
+    /// A change of membership or leadership.
     sealed interface MembershipChange {
         record AddLearner(String peerUrl) implements MembershipChange {}
 
@@ -57,40 +57,40 @@ public interface Etcd extends AutoCloseable {
         record MoveLeader(MemberId target) implements MembershipChange {}
     }
 
-    /// What came of it.
+    /// The outcome of a [MembershipChange].
     sealed interface ChangeOutcome {
-        /// It is committed. `member` is the new id when one was added, else the one that was named.
+        /// The change is committed. `member` is the ID of the added member, or the ID in the
+        /// request.
         record Done(MemberId member) implements ChangeOutcome {}
 
-        /// Nothing changed, for certain: etcd refused, or was never asked.
+        /// The change definitely did not happen: etcd refused it, or the request was never sent.
         ///
-        /// @param kind what the refusal means for the caller
-        /// @param message who was asked for what, and etcd's own words
+        /// @param message the endpoint, the request and etcd's error text
         record Refused(Refusal kind, String message) implements ChangeOutcome {}
 
-        /// The answer was lost or late: it may or may not have happened.
+        /// The response was lost or late, so the change may or may not have happened.
         record Unknown(String message) implements ChangeOutcome {}
     }
 
-    /// etcd's refusals that a caller treats differently (`api/v3rpc/rpctypes/error.go`).
+    /// The kinds of refusal that callers handle differently (`api/v3rpc/rpctypes/error.go`).
     enum Refusal {
-        /// The learner has not caught up yet. etcd says so too of one that has just become a voter:
-        /// look at the list before waiting.
+        /// The learner has not caught up yet. etcd also returns this for a learner that was just
+        /// promoted, so check the member list before waiting.
         LEARNER_NOT_READY,
-        /// Too few voters are connected, seen from the member that was asked.
+        /// The contacted member is connected to too few voters.
         UNHEALTHY,
-        /// A learner exists already.
+        /// A learner already exists.
         TOO_MANY_LEARNERS,
-        /// A member with this peer URL exists already.
+        /// A member with this peer URL already exists.
         PEER_URL_EXISTS,
-        /// No member has this id: it is removed already.
+        /// No member has this ID, because it was already removed.
         MEMBER_NOT_FOUND,
-        /// The member that was asked is not the leader, or has none.
+        /// The contacted member is not the leader, or has no leader.
         NO_LEADER,
-        /// The request never left: nothing listens there, the member did not accept a connection in
-        /// time, or TLS did not come about. Another member may be asked at once.
+        /// The request was never sent: the connection was refused or timed out, or the TLS
+        /// handshake failed. It is safe to try another member immediately.
         NOT_SENT,
-        /// Authentication is on, and etcd's users and roles do not let us.
+        /// Authentication is enabled and Quorate's user lacks the permission.
         DENIED,
         OTHER
     }

@@ -1,6 +1,6 @@
 package dev.quorate.manager.etcd;
 
-/// A call that etcd did not answer as hoped. A fact about one endpoint, for the caller to judge.
+/// A failed call to an etcd endpoint. The caller decides what it means for the cluster.
 public final class EtcdException extends Exception {
     private final Kind kind;
 
@@ -18,19 +18,20 @@ public final class EtcdException extends Exception {
         return kind;
     }
 
-    /// What the failure means for the caller.
+    /// The kinds of failure that callers handle differently.
     public enum Kind {
-        /// Nothing listens, or the connection broke.
+        /// The connection was refused or broke.
         UNREACHABLE,
-        /// No answer within the deadline.
+        /// No response arrived before the deadline.
         DEADLINE,
-        /// TLS: this endpoint does not accept us, or is not who we expect.
+        /// TLS failed: the endpoint rejected the client certificate, or its own certificate is not
+        /// trusted.
         UNTRUSTED,
-        /// Authentication is on, and etcd's users and roles do not let us.
+        /// Authentication is enabled and Quorate's user lacks the permission.
         DENIED,
         /// The revision is compacted or in the future.
         OUT_OF_RANGE,
-        /// etcd knows no such call (an older version).
+        /// This etcd version does not support the call.
         UNSUPPORTED,
         OTHER
     }

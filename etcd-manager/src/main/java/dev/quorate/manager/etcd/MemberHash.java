@@ -2,6 +2,6 @@ package dev.quorate.manager.etcd;
 
 import dev.quorate.manager.spec.value.MemberId;
 
-/// HashKV of one member at one revision. Two samples compare only at equal revision *and* equal
-/// compact revision.
+/// The HashKV result of one member. Two hashes are comparable only if both the revision and the
+/// compact revision are equal.
 public record MemberHash(MemberId member, long revision, long compactRevision, int hash) {}

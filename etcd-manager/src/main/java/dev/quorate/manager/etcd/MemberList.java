@@ -4,12 +4,12 @@ import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.List;
 
-/// The members as one endpoint lists them.
+/// The member list that one endpoint returned.
 ///
-/// @param clusterId the cluster that answered
-/// @param answeredBy the member that answered
-/// @param raftTerm the raft term at the answer
-/// @param confirmed whether a linearizable read preceded it on the same member
+/// @param clusterId the ID of the responding cluster
+/// @param answeredBy the responding member
+/// @param raftTerm the Raft term in the response
+/// @param confirmed whether a linearizable read on the same member preceded the listing
 public record MemberList(
         long clusterId,
         MemberId answeredBy,

@@ -4,24 +4,24 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// One watch of the whole key space, read by one thread. What was received and not yet read is
-/// bounded: a slow reader slows etcd down.
+/// A watch on the whole key space, read by one thread. The receive buffer is bounded, so a slow
+/// reader applies back pressure to etcd.
 public interface WatchStream extends AutoCloseable {
-    /// Waits for what comes next.
+    /// Waits for the next message.
     ///
-    /// @return empty when nothing came in time
-    /// @throws EtcdException when the stream has ended, for whatever reason; it is of no more use
+    /// @return empty if no message arrived in time
+    /// @throws EtcdException if the stream has ended for any reason; it cannot be used again
     Optional<Message> next(Duration wait) throws EtcdException, InterruptedException;
 
     @Override
     void close();
 
-    /// What a watch says.
+    /// A message from the watch.
     sealed interface Message {
-        /// Changes in the order of their revisions; those of one revision in the order in which
-        /// they happened.
+        /// Changes in revision order. Changes within one revision are in the order in which they
+        /// were made.
         ///
-        /// @param fragment whether the last revision may go on in the next message
+        /// @param fragment whether the last revision may continue in the next message
         record Changed(List<Change> changes, boolean fragment) implements Message {
             public Changed {
                 changes = List.copyOf(changes);
@@ -31,16 +31,18 @@ public interface WatchStream extends AutoCloseable {
         /// Everything up to this revision has been sent.
         record Progress(long revision) implements Message {}
 
-        /// etcd ended the watch.
+        /// etcd canceled the watch.
         ///
-        /// @param compactRevision above 0 when the wanted history is gone: it was compacted here
+        /// @param compactRevision the compact revision if the requested history was compacted,
+        ///   otherwise 0
         record Cancelled(long compactRevision, String reason) implements Message {}
     }
 
-    /// One change of one key.
+    /// A change to one key.
     ///
-    /// @param revision that it made
-    /// @param lease that the key is attached to, 0 for none
-    /// @param keyValue `mvccpb.KeyValue` as etcd encodes it; of a deletion only key and revision
+    /// @param revision the revision of the change
+    /// @param lease the key's lease, or 0 for none
+    /// @param keyValue the `mvccpb.KeyValue` as etcd encoded it; a deletion has only the key and
+    ///   revision
     record Change(boolean deletion, long revision, long lease, byte[] keyValue) {}
 }

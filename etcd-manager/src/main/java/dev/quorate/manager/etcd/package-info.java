@@ -1,4 +1,4 @@
-/// One etcd endpoint, one deadline.
+/// Client interfaces for etcd. Each call goes to one endpoint and has a deadline.
 @NullMarked
 package dev.quorate.manager.etcd;
 

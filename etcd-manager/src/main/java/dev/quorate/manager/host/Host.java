@@ -9,74 +9,74 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/// A host, as the place of one member. Every effect can be repeated: what is done already is done.
+/// Runs and inspects the member on one host. All operations are idempotent.
 public interface Host {
-    /// @throws java.net.ConnectException when the host is out of reach; by any other failure it is
-    ///   there and cannot be read, which is no loss
+    /// @throws java.net.ConnectException if the host is unreachable. Any other exception means that
+    ///   the host is up but cannot be read, which must not be treated as a lost host
     HostFacts inspect(HostSpec host) throws IOException;
 
-    /// The same for whoever looks again and again: a disk that hangs must not keep them.
+    /// Inspects a host with a deadline, so that a hanging disk does not block periodic checks.
     ///
-    /// @return empty when the host has not told in time, or has yet to come back from an earlier
-    ///   look: that says nothing about its member
+    /// @return empty if this inspection timed out or an earlier one is still blocked; the member's
+    ///   state is then unknown
     default Optional<HostFacts> inspect(HostSpec host, Duration deadline)
             throws IOException, InterruptedException {
         return Optional.of(inspect(host));
     }
 
-    /// Writes the identity record durably; replaces an earlier one. A permit is written only where
-    /// there is neither a process nor data nor the record of a member that has joined, and that a
-    /// member has joined only where there is not the record of another.
+    /// Durably writes or replaces the identity record. A permit is written only if there is no
+    /// process, no data and no record of a joined member. A `JOINED` record never replaces the
+    /// record of a different member.
     ///
-    /// @throws dev.quorate.OperatorException when it is not written, or when the record that is
-    ///   there cannot be understood or was written by a newer program
+    /// @throws dev.quorate.OperatorException if these rules forbid the write, or the existing
+    ///   record is corrupt or has a newer format
     void writeRecord(HostSpec host, IdentityRecord identity) throws IOException;
 
-    /// Starts etcd through the start guard, detached from this process. Returns when the process
-    /// exists (it may have ended again), or when the guard has refused; readiness is for the
-    /// observer to see. Does nothing when the member runs already.
+    /// Starts etcd through the start guard, detached from this process. Returns once the process
+    /// has started (it may already have exited) and does not wait for readiness. Does nothing if
+    /// the member is already running.
     ///
-    /// @throws dev.quorate.OperatorException when the guard refuses, with its reason
-    void start(HostSpec host, LaunchSpec order) throws IOException, InterruptedException;
+    /// @throws dev.quorate.OperatorException if the guard refuses the start
+    void start(HostSpec host, LaunchSpec launch) throws IOException, InterruptedException;
 
-    /// Ends the member's process and only that: SIGTERM, then after `patience` SIGKILL. Does
-    /// nothing when none runs. The process is identified by pid, start time and command line.
+    /// Stops the member's process with SIGTERM, then with SIGKILL after `timeout`. Does nothing if
+    /// it is not running. The process is identified by its PID, start time and command line.
     ///
-    /// @throws dev.quorate.OperatorException when it does not end
-    void stop(HostSpec host, Duration patience) throws IOException, InterruptedException;
+    /// @throws dev.quorate.OperatorException if the process does not exit
+    void stop(HostSpec host, Duration timeout) throws IOException, InterruptedException;
 
-    /// Renames the member's data and record aside, inside the data directory: nothing is deleted.
+    /// Moves the member's data and record to a quarantine directory inside the data directory.
+    /// Nothing is deleted.
     ///
-    /// @param reason free text, shortened to a part of the directory's name
-    /// @return the directory that holds data or record now, empty when there was neither
-    /// @throws dev.quorate.OperatorException when the member runs
+    /// @param reason free text, shortened for use in the directory name
+    /// @return the quarantine directory, or empty if there was no data and no record
+    /// @throws dev.quorate.OperatorException if the member is running
     Optional<Path> quarantine(HostSpec host, String reason) throws IOException;
 
-    /// Moves a prepared `member` directory into the data directory, which has none; made for data
-    /// that a restore tool has written on this host. The source is gone afterwards if it was on the
-    /// same file system, else it stays.
+    /// Installs a `member` directory that a restore tool wrote on this host. The source is moved if
+    /// it is on the same file system, and copied otherwise.
     ///
     /// @param preparedMember the directory that becomes `member`
-    /// @throws dev.quorate.OperatorException when there is data, or the member runs
+    /// @throws dev.quorate.OperatorException if the member has data or is running
     void place(HostSpec host, Path preparedMember) throws IOException;
 
-    /// @param binary etcd's executable; absolute, its file is called `etcd`, for by that name a
-    ///   member's process is recognised
-    /// @param binarySha256 its pinned digest, checked by the guard right before the start; 64
-    ///   hexadecimal digits in lower case
-    /// @param arguments etcd's flags, without the data directory, which the host adds
-    /// @param identity what the record must say for the start to be allowed; a member id that is
-    ///   not given is not compared
+    /// @param binary the absolute path of the executable. Its file name must be `etcd`, because
+    ///   member processes are recognized by that name
+    /// @param binarySha256 the pinned digest in lowercase hexadecimal, which the guard checks just
+    ///   before the start
+    /// @param arguments etcd's flags, except the data directory, which the host adds
+    /// @param identity the values that the identity record must match; the member ID is compared
+    ///   only if present
     record LaunchSpec(
             Path binary, String binarySha256, List<String> arguments, IdentityRecord identity) {
         public LaunchSpec {
             arguments = List.copyOf(arguments);
             if (!binary.isAbsolute() || !Objects.toString(binary.getFileName()).equals("etcd")) {
                 throw new IllegalArgumentException(
-                        binary + " is not an absolute path of a file called etcd");
+                        binary + " is not an absolute path to a file named etcd");
             }
             if (!binarySha256.matches("[0-9a-f]{64}")) {
-                throw new IllegalArgumentException(binarySha256 + " is not a sha256");
+                throw new IllegalArgumentException(binarySha256 + " is not a SHA-256 digest");
             }
         }
     }

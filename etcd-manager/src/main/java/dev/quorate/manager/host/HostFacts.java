@@ -7,24 +7,23 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// What a host says about its member: its record, its process, its data. Facts, no judgement.
+/// The observed state of a member on its host: identity record, process and data.
 ///
-/// @param record what lies where the identity record belongs
-/// @param process what runs with this data directory
+/// @param record the result of reading the identity record
+/// @param process the process that uses this data directory
 /// @param data the state of the data directory
-/// @param freeBytes free space of the file system that holds the data directory; -1 when unknown
-/// @param logTail the last lines of the member's log, newest last; only when no process runs
-/// @param failure why the last process ended, as its log says; [MemberFailure.Cause#NONE] while one
-///   runs, and when the log gives no reason
-/// @param logEnd the index of the last entry in the member's raft log; only while no process runs
-///   or one has just begun, since that of a running member grows
-/// @param writer whose data it is, as the log says, whatever the record remembers; empty when there
-///   is none or it cannot be read
-/// @param otherVolume that the data directory lies on another device than when the member joined,
-///   in words; empty when it does not, or when that is not known
-/// @param readOnly that nothing can be written there, for want of rights, room or a sound disk, so
-///   that what a member has left cannot be set aside; only where there is a record and no process
-///   runs
+/// @param freeBytes free space on the data directory's file system; -1 if unknown
+/// @param logTail the last lines of the member's log, newest last; empty while the process runs
+/// @param failure why the last process exited, according to its log; [MemberFailure.Cause#NONE]
+///   while it runs or if the log gives no reason
+/// @param logEnd the index of the last Raft log entry; present only if the member is stopped or has
+///   just started, because a running member's log grows
+/// @param writer the owner of the data according to the WAL, regardless of the identity record;
+///   empty if the WAL is missing or unreadable
+/// @param otherVolume a message if the data directory is on a different device than when the member
+///   joined; empty if it is not, or if that is unknown
+/// @param readOnly whether missing permissions, a full disk or a disk error prevent quarantining
+///   the data; set only if there is a record and no process
 public record HostFacts(
         MemberRecord record,
         MemberProcess process,
@@ -40,10 +39,10 @@ public record HostFacts(
         logTail = List.copyOf(logTail);
     }
 
-    /// The member that etcd wrote into the head of its log, and its cluster.
+    /// The member and cluster IDs in the WAL's metadata.
     public record Writer(MemberId member, long clusterId) {}
 
-    /// A host that tells neither the end of a log nor volumes.
+    /// Creates facts without WAL or volume information.
     public HostFacts(
             MemberRecord record,
             MemberProcess process,
@@ -64,18 +63,18 @@ public record HostFacts(
                 false);
     }
 
-    /// The identity, when there is a record that can be read.
+    /// Returns the identity if the record exists and is readable.
     public Optional<IdentityRecord> identity() {
         return record instanceof MemberRecord.Present(var identity)
                 ? Optional.of(identity)
                 : Optional.empty();
     }
 
-    /// What runs with this data directory.
+    /// The process that uses the data directory.
     public sealed interface MemberProcess {
         record None() implements MemberProcess {}
 
-        /// etcd on this data directory, whoever started it.
+        /// An etcd process on this data directory, whether or not Quorate started it.
         record Running(long pid, Instant startedAt, List<String> commandLine)
                 implements MemberProcess {
             public Running {
@@ -86,14 +85,14 @@ public record HostFacts(
 
     /// The state of the data directory.
     public enum Data {
-        /// The directory does not exist, or has no `member` inside: nothing was ever written, or
-        /// all is lost.
+        /// The directory does not exist or has no `member` subdirectory. Data was never written, or
+        /// all of it is lost.
         NONE,
-        /// `member/wal` holds at least one segment of etcd's log.
+        /// `member/wal` contains at least one WAL segment.
         PRESENT,
-        /// `member` exists without a log: interrupted, or partly lost.
+        /// `member` exists without a WAL, after an interrupted start or a partial loss.
         PARTIAL,
-        /// It exists and cannot be read, or is not a directory.
+        /// The path exists but is unreadable or is not a directory.
         UNREADABLE
     }
 }

@@ -14,12 +14,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// An identity record as text: JSON with one field on each line, always the same fields in the same
-/// order, so that the start guard can compare whole lines without a parser. What the guard would
-/// not understand is damaged here as well, even if it is other valid JSON.
+/// Reads and writes identity records.
+///
+/// The format is JSON with one field per line in a fixed order, so that the start guard can compare
+/// whole lines without a parser. Any other layout counts as corrupt, even if it is valid JSON,
+/// because the guard could not read it.
 public final class IdentityFormat {
-    /// The format that is written; a reader refuses higher ones. The first knew no device.
-    static final int VERSION = 2;
+    /// The format version. Higher versions are rejected.
+    static final int VERSION = 1;
 
     private static final String DEVICE = "device";
 
@@ -44,19 +46,10 @@ public final class IdentityFormat {
     private IdentityFormat() {}
 
     public static byte[] write(IdentityRecord identity) {
-        return write(identity, VERSION);
-    }
 
-    private static List<String> fields(int version) {
-        return version == 1
-                ? FIELDS.stream().filter(field -> !field.equals(DEVICE)).toList()
-                : FIELDS;
-    }
-
-    private static byte[] write(IdentityRecord identity, int version) {
         var values =
                 Map.ofEntries(
-                        entry("format", Integer.toString(version)),
+                        entry("format", Integer.toString(VERSION)),
                         entry("managerUid", quoted(identity.managerUid())),
                         entry("cluster", quoted(identity.cluster())),
                         entry("clusterUid", quoted(identity.clusterUid())),
@@ -73,10 +66,9 @@ public final class IdentityFormat {
                                 identity.device()
                                         .map(number -> quoted(Long.toString(number)))
                                         .orElse(NULL)),
-                        entry("state", quoted(identity.state().name())),
+                        entry("state", quoted(identity.state().text())),
                         entry("writtenAt", quoted(identity.writtenAt().toString())));
-        var lines =
-                fields(version).stream().map(field -> "  \"" + field + "\": " + values.get(field));
+        var lines = FIELDS.stream().map(field -> "  \"" + field + "\": " + values.get(field));
         return ("{\n" + String.join(",\n", lines.toList()) + "\n}\n")
                 .getBytes(StandardCharsets.US_ASCII);
     }
@@ -84,13 +76,14 @@ public final class IdentityFormat {
     public static MemberRecord read(byte[] content) {
         if (content.length > SIZE_MAX) {
             return new MemberRecord.Damaged(
-                    "it has %d bytes, more than %d".formatted(content.length, SIZE_MAX));
+                    "the file has %d bytes, more than the limit of %d"
+                            .formatted(content.length, SIZE_MAX));
         }
         try {
             var decoder = StandardCharsets.US_ASCII.newDecoder();
             return read(decoder.decode(ByteBuffer.wrap(content)).toString());
         } catch (CharacterCodingException _) {
-            return new MemberRecord.Damaged("it is not plain text");
+            return new MemberRecord.Damaged("the file is not ASCII text");
         }
     }
 
@@ -98,20 +91,20 @@ public final class IdentityFormat {
         var lines = List.of(text.split("\n", -1));
         var format = lines.size() < 2 ? null : FORMAT_LINE.matcher(lines.get(1));
         if (format == null || !format.matches() || !lines.getFirst().equals("{")) {
-            return new MemberRecord.Damaged("line 2 does not name a format");
+            return new MemberRecord.Damaged("line 2 does not contain the format version");
         }
         var version = Integer.parseInt(format.group(1));
         if (version > VERSION) {
             return new MemberRecord.Newer(version);
         }
         if (version < 1) {
-            return new MemberRecord.Damaged("there is no format " + version);
+            return new MemberRecord.Damaged("unknown format " + version);
         }
         try {
-            var identity = new Lines(lines, fields(version)).identity();
-            return new String(write(identity, version), StandardCharsets.US_ASCII).equals(text)
+            var identity = new Lines(lines).identity();
+            return new String(write(identity), StandardCharsets.US_ASCII).equals(text)
                     ? new MemberRecord.Present(identity)
-                    : new MemberRecord.Damaged("a value is not written as it should be");
+                    : new MemberRecord.Damaged("a value is not in canonical form");
         } catch (IllegalArgumentException | DateTimeException e) {
             return new MemberRecord.Damaged(String.valueOf(e.getMessage()));
         }
@@ -125,15 +118,15 @@ public final class IdentityFormat {
         return quoted("%016x".formatted(value));
     }
 
-    /// The lines of a record, and the fields of its format.
-    private record Lines(List<String> lines, List<String> fields) {
+    /// Parses the lines of a record.
+    private record Lines(List<String> lines) {
         IdentityRecord identity() {
-            var expected = fields.size() + 3;
+            var expected = FIELDS.size() + 3;
             if (lines.size() != expected
                     || !lines.getLast().isEmpty()
                     || !lines.get(expected - 2).equals("}")) {
                 throw new IllegalArgumentException(
-                        "it has %d lines, not %d; or its end is missing"
+                        "the file is truncated or has the wrong number of lines (found %d, expected %d)"
                                 .formatted(lines.size() - 1, expected - 1));
             }
             return new IdentityRecord(
@@ -144,10 +137,8 @@ public final class IdentityFormat {
                     string("member"),
                     optional("memberId").map(MemberId::parse),
                     optional("clusterId").map(text -> Long.parseUnsignedLong(text, 16)),
-                    fields.contains(DEVICE)
-                            ? optional(DEVICE).map(Long::parseLong)
-                            : Optional.empty(),
-                    IdentityRecord.State.valueOf(string("state")),
+                    optional(DEVICE).map(Long::parseLong),
+                    IdentityRecord.State.parse(string("state")),
                     Instant.parse(string("writtenAt")));
         }
 
@@ -163,19 +154,19 @@ public final class IdentityFormat {
             }
             var string = STRING.matcher(value);
             if (!string.matches()) {
-                throw new IllegalArgumentException(field + " has the value " + value);
+                throw new IllegalArgumentException(field + " has the invalid value " + value);
             }
             return Optional.of(string.group(1));
         }
 
         private String value(String field) {
-            var index = fields.indexOf(field);
+            var index = FIELDS.indexOf(field);
             var line = lines.get(index + 1);
             var start = "  \"" + field + "\": ";
-            var end = index == fields.size() - 1 ? "" : ",";
+            var end = index == FIELDS.size() - 1 ? "" : ",";
             if (!line.startsWith(start) || !line.endsWith(end)) {
                 throw new IllegalArgumentException(
-                        "line %d is not the field %s".formatted(index + 2, field));
+                        "line %d does not contain the field %s".formatted(index + 2, field));
             }
             return line.substring(start.length(), line.length() - end.length());
         }

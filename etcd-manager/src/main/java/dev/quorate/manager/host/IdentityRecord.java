@@ -3,23 +3,25 @@ package dev.quorate.manager.host;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// Whose data a data directory may hold: kept beside it, because the volume itself may be missing.
+/// Identifies the member that owns a data directory. It is stored next to the directory, because
+/// the volume itself may be missing.
 ///
-/// The texts are 1 to 128 letters, digits and `. _ : -`, since a shell script compares them.
+/// Strings consist of 1 to 128 letters, digits and `. _ : -`, because a shell script compares them.
 ///
-/// @param managerUid the manager that owns the cluster; any other is refused
+/// @param managerUid the manager that owns the cluster; other managers are refused
 /// @param cluster the cluster's name
-/// @param clusterUid the cluster's identity in Quorate, unlike its name never used again
-/// @param incarnation which create or restore this data belongs to; also etcd's cluster token
+/// @param clusterUid the cluster's ID in Quorate; unlike the name, it is never reused
+/// @param incarnation the create or restore operation that this data belongs to; also etcd's
+///   cluster token
 /// @param member the member's name in etcd
-/// @param memberId known once etcd has given it out
-/// @param clusterId etcd's cluster id, known once latched
-/// @param state how far this member has come
-/// @param device the number of the device that the data directory lay on when the member joined;
-///   the host fills it in
+/// @param memberId present once etcd has assigned it
+/// @param clusterId etcd's cluster ID, present once the member has joined
+/// @param state the member's lifecycle state
+/// @param device the device number of the data directory when the member joined; set by the host
 /// @param writtenAt when the manager wrote the record
 public record IdentityRecord(
         String managerUid,
@@ -82,19 +84,36 @@ public record IdentityRecord(
     private static void requireText(String field, String value) {
         if (!TEXT.matcher(value).matches()) {
             throw new IllegalArgumentException(
-                    "%s '%s' is not 1 to 128 letters, digits and . _ : -".formatted(field, value));
+                    "%s '%s' must consist of 1 to 128 letters, digits and . _ : -"
+                            .formatted(field, value));
         }
     }
 
-    /// The states of a member's data, in their order.
+    /// The lifecycle states of a member's data, in order. The start guard reads their stored text.
     public enum State {
-        /// The next start may find an empty data directory, once.
-        PERMITTED,
-        /// The next start must find data that a restore has placed, once.
-        PLACED,
-        /// The start guard has used the permit: an empty directory means that data was lost.
-        STARTED,
-        /// The manager has seen this member in the cluster and written its id here.
-        JOINED
+        /// One start with an empty data directory is allowed.
+        PERMITTED("PERMITTED"),
+        /// One start is allowed, and it requires restored data.
+        PLACED("PLACED"),
+        /// The start guard has used the permit. An empty directory now means that data was lost.
+        STARTED("STARTED"),
+        /// The manager has seen this member in the cluster and recorded its ID.
+        JOINED("JOINED");
+        private final String text;
+
+        State(String text) {
+            this.text = text;
+        }
+
+        String text() {
+            return text;
+        }
+
+        static State parse(String text) {
+            return Arrays.stream(values())
+                    .filter(state -> state.text.equals(text))
+                    .findFirst()
+                    .orElseThrow(() -> new IllegalArgumentException("unknown state " + text));
+        }
     }
 }

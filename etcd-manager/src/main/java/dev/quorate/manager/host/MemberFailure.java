@@ -1,38 +1,38 @@
 package dev.quorate.manager.host;
 
-/// Why a member's etcd ended, as far as its log says.
+/// The reason that a member's etcd process exited, according to its log.
 ///
-/// @param evidence the line of the log that says so, shortened; empty for [Cause#NONE]
+/// @param evidence the log line that shows the cause, truncated; empty for [Cause#NONE]
 public record MemberFailure(Cause cause, String evidence) {
-    /// Nothing is known to have failed.
+    /// No failure is known.
     public static final MemberFailure NONE = new MemberFailure(Cause.NONE, "");
 
-    /// The causes that ask for different answers.
+    /// The causes that need different handling.
     public enum Cause {
-        /// The cluster has removed this member for good: its data cannot be used again.
+        /// The member was permanently removed from the cluster. Its data cannot be used again.
         REMOVED,
-        /// No space is left; a new member would have none either.
+        /// The disk is full. A replacement member would fail too.
         DISK_FULL,
-        /// Log, snapshot or database are damaged, or end before what the member has acknowledged.
+        /// The WAL, snapshot or database is corrupt, or lacks entries that the member has
+        /// acknowledged.
         CORRUPT,
-        /// Another process listens on its port.
+        /// Another process is listening on the member's port.
         PORT_TAKEN,
-        /// A directory or file may not be read or written by the user that runs etcd.
+        /// The user that runs etcd cannot read or write a file or directory.
         PERMISSION,
-        /// Certificates or keys are missing, or do not fit together.
+        /// Certificates or keys are missing or do not match.
         TLS_FILES,
-        /// A flag is unknown to this version or has a value that it does not take: starting again
-        /// repeats the failure.
+        /// A flag is unknown to this version or has an invalid value. A restart would fail again.
         CONFIG,
-        /// It and its peers do not take each other for members of one cluster.
+        /// The member and its peers disagree about the cluster or its membership.
         CLUSTER_MISMATCH,
-        /// No peer answered when it had to ask one how to join: starting again may help.
+        /// No peer responded while the member was joining. A restart may help.
         PEERS_UNREACHABLE,
-        /// The start guard did not let it run.
+        /// The start guard refused the start.
         REFUSED,
-        /// etcd gave a reason that is not known here.
+        /// etcd logged an error that Quorate does not recognize.
         UNKNOWN,
-        /// etcd gave no reason: it was stopped or killed from outside, or the machine went down.
+        /// etcd logged no error: it was stopped or killed, or the machine went down.
         NONE
     }
 }

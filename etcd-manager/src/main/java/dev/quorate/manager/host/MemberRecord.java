@@ -1,18 +1,18 @@
 package dev.quorate.manager.host;
 
-/// What lies where a member's identity record belongs.
+/// The result of reading a member's identity record.
 public sealed interface MemberRecord {
     record Absent() implements MemberRecord {}
 
     record Present(IdentityRecord identity) implements MemberRecord {}
 
-    /// It cannot be understood, so nobody knows whose data this is: nothing starts on it, and
-    /// nothing is written over it.
+    /// The record is corrupt, so the owner of the data is unknown. The member is not started and
+    /// the record is not overwritten.
     ///
-    /// @param problem what is wrong with it, with the line
+    /// @param problem the parse error
     record Damaged(String problem) implements MemberRecord {}
 
-    /// Written by a newer program than this one.
+    /// The record was written by a newer version of Quorate.
     ///
     /// @param format its format version, above [IdentityFormat#VERSION]
     record Newer(int format) implements MemberRecord {}

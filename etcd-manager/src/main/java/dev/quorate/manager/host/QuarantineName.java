@@ -8,14 +8,14 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// The name of a directory of data that was set aside: `aside-20260301T101502Z-replaced`.
+/// The name of a quarantine directory, such as `quarantine-20260301T101502Z-replaced`.
 ///
-/// @param when to the second
-/// @param reason lower-case letters, digits and inner hyphens, at most 40 characters
+/// @param when the time, to the second
+/// @param reason lowercase letters, digits and inner hyphens, at most 40 characters
 public record QuarantineName(Instant when, String reason) {
     private static final int REASON_LENGTH_MAX = 40;
     private static final Pattern NAME =
-            Pattern.compile("aside-([0-9]{8}T[0-9]{6}Z)-([a-z0-9]+(?:-[a-z0-9]+)*)");
+            Pattern.compile("quarantine-([0-9]{8}T[0-9]{6}Z)-([a-z0-9]+(?:-[a-z0-9]+)*)");
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT)
                     .withZone(ZoneOffset.UTC);
@@ -41,13 +41,13 @@ public record QuarantineName(Instant when, String reason) {
         }
     }
 
-    /// The same with a number, for a second one in the same second.
+    /// Appends a number, to distinguish directories created in the same second.
     public QuarantineName numbered(int number) {
         return new QuarantineName(when, reason + "-" + number);
     }
 
     @Override
     public String toString() {
-        return "aside-" + TIME.format(when) + "-" + reason;
+        return "quarantine-" + TIME.format(when) + "-" + reason;
     }
 }

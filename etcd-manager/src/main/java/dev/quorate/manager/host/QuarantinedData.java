@@ -3,16 +3,16 @@ package dev.quorate.manager.host;
 import java.nio.file.Path;
 import java.time.Instant;
 
-/// Data of a member that was set aside, inside the data directory.
+/// A member's quarantined data, stored inside its data directory.
 ///
-/// @param path the directory; holds `member` and the record that went with it, `quorate.json`
-/// @param bytes the size of its files
-/// @param when when it was set aside, to the second
-/// @param reason why, as a slug
-/// @param record the identity that it had
+/// @param path the directory that contains `member` and its identity record, `quorate.json`
+/// @param bytes the total size of its files
+/// @param when the time of quarantine, to the second
+/// @param reason the reason, as a slug
+/// @param record the data's identity record
 public record QuarantinedData(
         Path path, long bytes, Instant when, String reason, MemberRecord record) {
-    /// What a person calls it.
+    /// Returns the directory name, which identifies the data in commands.
     public String name() {
         return String.valueOf(path.getFileName());
     }

@@ -1,4 +1,4 @@
-/// A place where a member runs.
+/// The interface to the hosts that run members, and the identity records stored on them.
 @NullMarked
 package dev.quorate.manager.host;
 

@@ -18,7 +18,7 @@ public final class DigestNames {
         return names;
     }
 
-    /// @throws IllegalArgumentException when a digest is not one
+    /// @throws IllegalArgumentException if a digest is invalid
     public static Map<EtcdBinary, Sha256> digests(Map<String, String> names) {
         var digests = new EnumMap<EtcdBinary, Sha256>(EtcdBinary.class);
         names.forEach((name, hex) ->

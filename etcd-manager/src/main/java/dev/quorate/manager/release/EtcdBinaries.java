@@ -14,13 +14,13 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 
-/// The binaries of one version of etcd, side by side in a directory, with the digests that were
-/// pinned when they were first used.
+/// The binaries of one etcd version, in one directory, with the digests that were pinned on first
+/// use.
 ///
-/// @param directory absolute; holds the binaries
-/// @param origin where they came from
-/// @param detail the origin in words, such as an address or a file
-/// @param digests pinned, one of each binary of this version
+/// @param directory the absolute path of the directory
+/// @param origin the kind of source
+/// @param detail the exact source, such as a URL or file
+/// @param digests the pinned digest of each binary of this version
 public record EtcdBinaries(
         EtcdVersion version,
         Path directory,
@@ -31,7 +31,7 @@ public record EtcdBinaries(
         digests = Collections.unmodifiableMap(new EnumMap<>(digests));
         if (!digests.keySet().containsAll(EtcdBinary.of(version))) {
             throw new IllegalArgumentException(
-                    "etcd %s needs digests of %s, not only of %s"
+                    "etcd %s requires digests for %s, but has them only for %s"
                             .formatted(version, EtcdBinary.of(version), digests.keySet()));
         }
     }
@@ -44,21 +44,21 @@ public record EtcdBinaries(
         return directory.resolve(EtcdBinary.ETCDCTL.fileName());
     }
 
-    /// Empty before 3.5.
+    /// Returns empty before 3.5.
     public Optional<Path> etcdutl() {
         return version.restoresWithEtcdutl()
                 ? Optional.of(directory.resolve(EtcdBinary.ETCDUTL.fileName()))
                 : Optional.empty();
     }
 
-    /// The program that restores snapshots: etcdutl, or etcdctl before 3.5.
+    /// Returns the program that restores snapshots: etcdutl, or etcdctl before 3.5.
     public EtcdBinary restoreTool() {
         return version.restoresWithEtcdutl() ? EtcdBinary.ETCDUTL : EtcdBinary.ETCDCTL;
     }
 
-    /// The pinned digest of a binary.
+    /// Returns the pinned digest of a binary.
     ///
-    /// @throws IllegalArgumentException when this version does not have it
+    /// @throws IllegalArgumentException if this version does not include the binary
     public Sha256 digest(EtcdBinary binary) {
         var pinned = digests.get(binary);
         if (pinned == null) {
@@ -67,10 +67,10 @@ public record EtcdBinaries(
         return pinned;
     }
 
-    /// The path of a binary, once it was seen to be the one that was pinned. Ask before every
+    /// Checks a binary against its pinned digest and returns its path. Call this before every
     /// start.
     ///
-    /// @throws OperatorException when it is gone or has changed
+    /// @throws OperatorException if the binary is missing or has changed
     public Path verified(EtcdBinary binary) throws IOException {
         var file = directory.resolve(binary.fileName());
         var pinned = digest(binary);
@@ -81,7 +81,7 @@ public record EtcdBinaries(
             throw new OperatorException(
                     Failure.NOT_FOUND,
                     ErrorCode.ETCD_BINARY_MISSING,
-                    "%s of etcd %s is no longer there".formatted(file, version),
+                    "%s (etcd %s) no longer exists".formatted(file, version),
                     "Nothing was started.",
                     remedy(),
                     e);
@@ -90,9 +90,9 @@ public record EtcdBinaries(
             throw new OperatorException(
                     Failure.MISMATCH,
                     ErrorCode.ETCD_BINARY_CHANGED,
-                    "%s of etcd %s has changed: its SHA-256 was %s when first used and is %s now"
+                    "%s (etcd %s) has changed since it was first used: expected SHA-256 %s, found %s"
                             .formatted(file, version, pinned, found),
-                    "It was not started.",
+                    "The binary was not started.",
                     remedy());
         }
         return file;
@@ -100,7 +100,7 @@ public record EtcdBinaries(
 
     /// Checks all binaries.
     ///
-    /// @throws OperatorException when one is gone or has changed
+    /// @throws OperatorException if one is missing or has changed
     public void verify() throws IOException {
         for (var binary : digests.keySet()) {
             verified(binary);
@@ -110,16 +110,16 @@ public record EtcdBinaries(
     private String remedy() {
         return switch (origin) {
             case CONFIGURED ->
-                    "if you changed it on purpose, vouch for it with `quorate etcd install %s --from %s`;"
+                    "quorate etcd install %s --from %s  # if the change was intended\n"
                                     .formatted(version, directory)
-                            + " if not, take %s out of QUORATE_ETCD_BIN and run `quorate etcd install %s`"
+                            + "otherwise remove %s from QUORATE_ETCD_BIN, then run:\nquorate etcd install %s"
                                     .formatted(directory, version);
             case ON_PATH ->
-                    "run `quorate etcd install %s`; or, if you changed it on purpose,"
-                                    .formatted(version)
-                            + " `quorate etcd install %s --from %s`".formatted(version, directory);
+                    "quorate etcd install %s\n".formatted(version)
+                            + "quorate etcd install %s --from %s  # instead, if the change was intended"
+                                    .formatted(version, directory);
             case OFFICIAL, GO_MODULES, DEBIAN, IMPORTED ->
-                    "replace it with `quorate etcd install %s`".formatted(version);
+                    "quorate etcd install %s  # reinstalls the binaries".formatted(version);
         };
     }
 }

@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/// The programs that make up a release of etcd.
+/// The programs in an etcd release.
 public enum EtcdBinary {
     ETCD("etcd", "--version", "etcd Version: "),
     ETCDCTL("etcdctl", "version", "etcdctl version: "),
@@ -31,7 +31,7 @@ public enum EtcdBinary {
         return versionArgument;
     }
 
-    /// The version in the output of this program's version command.
+    /// Parses the output of this program's version command.
     Optional<EtcdVersion> versionIn(String output) {
         return output.lines()
                 .filter(line -> line.startsWith(versionLabel))
@@ -40,7 +40,7 @@ public enum EtcdBinary {
                         EtcdVersion.reported(line.substring(versionLabel.length()).strip()));
     }
 
-    /// What a release of this version must have.
+    /// Returns the binaries that a release of this version must include.
     public static List<EtcdBinary> of(EtcdVersion version) {
         return version.restoresWithEtcdutl() ? List.of(values()) : List.of(ETCD, ETCDCTL);
     }

@@ -1,5 +1,7 @@
 package dev.quorate.manager.release;
 
+import dev.quorate.Text;
+
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
@@ -11,31 +13,30 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/// Runs a program to its end, within a time limit.
+/// Runs a program to completion, with a timeout.
 public record ExternalCommand(
         List<String> arguments, Path directory, Map<String, String> environment) {
     private static final int OUTPUT_BYTES_MAX = 1 << 20;
     private static final Duration OUTPUT_GRACE = Duration.ofSeconds(2);
 
-    /// @param exitCode of the program
-    /// @param output what it printed, standard output and error together, its first MiB
+    /// @param output the first MiB of standard output and standard error, combined
     public record Result(int exitCode, String output) {
         public boolean succeeded() {
             return exitCode == 0;
         }
 
-        /// The last line that says something, for a one-line reason.
+        /// Returns the last non-blank line, for use in an error message.
         public String lastLine() {
             return output.lines()
                     .map(String::strip)
                     .filter(line -> !line.isEmpty())
                     .reduce((earlier, later) -> later)
-                    .orElse("it printed nothing");
+                    .orElse("no output");
         }
     }
 
-    /// @throws IOException when it cannot be started or does not end in time; it is then killed
-    ///   with all that it started
+    /// @throws IOException if the program cannot be started or times out; on a timeout it is killed
+    ///   with its descendants
     public Result run(Duration limit) throws IOException, InterruptedException {
         var builder =
                 new ProcessBuilder(arguments)
@@ -50,8 +51,8 @@ public record ExternalCommand(
             var reader = Thread.ofVirtual().start(() -> drain(process.getInputStream(), output));
             if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
                 throw new IOException(
-                        "%s did not end within %d s"
-                                .formatted(arguments.getFirst(), limit.toSeconds()));
+                        "%s timed out after %s"
+                                .formatted(arguments.getFirst(), Text.duration(limit)));
             }
             reader.join(OUTPUT_GRACE);
             synchronized (output) {
@@ -72,7 +73,7 @@ public record ExternalCommand(
                 }
             }
         } catch (IOException e) {
-            // The program was killed; what it had printed until then is what there is.
+            // The program was killed. Keep the output read so far.
         }
     }
 }

@@ -5,9 +5,9 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.nio.file.Path;
 
-/// A release of etcd that is on this machine, for a listing.
+/// An etcd release found on this machine.
 ///
-/// @param digest of etcd, as it is now
+/// @param digest the current digest of the etcd binary
 public record InstalledRelease(
         EtcdVersion version,
         ReleaseOrigin origin,
@@ -15,13 +15,13 @@ public record InstalledRelease(
         Path directory,
         Sha256 digest,
         Pinned pinned) {
-    /// How the digest compares with the pinned one.
+    /// The result of comparing the current digest with the pinned one.
     public enum Pinned {
-        /// It is the pinned one.
+        /// The digests match.
         YES,
-        /// It was not used yet.
+        /// The binary has not been used, so no digest is pinned.
         NOT_YET,
-        /// It is another; it will not be started.
+        /// The digests differ, so the binary will not be started.
         CHANGED
     }
 }

@@ -7,18 +7,18 @@ import java.net.UnknownHostException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 
-/// Says in words what an exception says by its class.
+/// Describes I/O exceptions whose message lacks the reason.
 public final class IoErrorText {
     private IoErrorText() {}
 
     public static String of(IOException failure) {
         var message = String.valueOf(failure.getMessage());
         return switch (failure) {
-            case UnknownHostException _ -> "the name %s is not known here".formatted(message);
-            case ConnectException _ -> "no connection: " + message;
-            case SocketTimeoutException _ -> "no answer in time: " + message;
+            case UnknownHostException _ -> "unknown host %s".formatted(message);
+            case ConnectException _ -> "cannot connect: " + message;
+            case SocketTimeoutException _ -> "timeout: " + message;
             case NoSuchFileException _ -> message + " does not exist";
-            case AccessDeniedException _ -> message + " may not be used by this user";
+            case AccessDeniedException _ -> message + ": permission denied";
             default -> failure.getMessage() == null ? failure.toString() : message;
         };
     }

@@ -9,19 +9,19 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// The machine on which binaries are looked for: its environment, platform and user.
+/// The environment, platform and user with which binaries are located and run.
 ///
-/// @param environment environment variables
-/// @param osName as Java's `os.name`
-/// @param osArch as Java's `os.arch`
-/// @param userName as Java's `user.name`
+/// @param environment the environment variables
+/// @param osName Java's `os.name`
+/// @param osArch Java's `os.arch`
+/// @param userName Java's `user.name`
 public record Machine(
         Map<String, String> environment, String osName, String osArch, String userName) {
     public Machine {
         environment = Map.copyOf(environment);
     }
 
-    /// The machine that this process runs on.
+    /// Returns the machine that this process runs on.
     public static Machine current() {
         return new Machine(
                 System.getenv(),
@@ -38,13 +38,13 @@ public record Machine(
         return userName.equals("root");
     }
 
-    /// The value of a variable; one that is empty counts as not set.
+    /// Returns an environment variable. A blank value counts as unset.
     public Optional<String> variable(String name) {
         return Optional.ofNullable(environment.get(name)).filter(value -> !value.isBlank());
     }
 
-    /// The absolute directories of a colon-separated variable. Relative ones are left out: what
-    /// they name would depend on where a command was typed.
+    /// Returns the absolute directories in a colon-separated variable. Relative ones are ignored,
+    /// because they depend on the working directory.
     public List<Path> directories(String name) {
         var directories = new ArrayList<Path>();
         for (var element : variable(name).orElse("").split(":", -1)) {
@@ -54,13 +54,13 @@ public record Machine(
                     directories.add(directory.normalize());
                 }
             } catch (InvalidPathException e) {
-                // Nothing can lie in a directory whose name the file system cannot have.
+                // An invalid path cannot contain binaries.
             }
         }
         return directories;
     }
 
-    /// A program on the `PATH`.
+    /// Finds a program on the `PATH`.
     public Optional<Path> program(String name) {
         return directories("PATH").stream()
                 .map(directory -> directory.resolve(name))
@@ -68,9 +68,9 @@ public record Machine(
                 .findFirst();
     }
 
-    /// The environment for programs run from here: etcd and its tools take every `ETCD…` variable
-    /// for one of their flags, so those are left out. All but one: without it an etcd 3.4 does not
-    /// even tell its version on arm64 (etcdmain/etcd.go, `checkSupportArch`).
+    /// Returns the environment for child processes, without the `ETCD…` variables that etcd and its
+    /// tools treat as flags. `ETCD_UNSUPPORTED_ARCH` is kept, because 3.4 does not even print its
+    /// version on arm64 without it (etcdmain/etcd.go, `checkSupportArch`).
     public Map<String, String> scrubbedEnvironment() {
         var scrubbed = new TreeMap<>(environment);
         scrubbed.keySet()
@@ -78,7 +78,7 @@ public record Machine(
         return scrubbed;
     }
 
-    /// Leaves the environment out: it may hold keys.
+    /// Omits the environment, which may contain secrets.
     @Override
     public String toString() {
         return "Machine[%s, user %s]".formatted(platform(), userName);

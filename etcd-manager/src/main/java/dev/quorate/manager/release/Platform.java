@@ -2,12 +2,12 @@ package dev.quorate.manager.release;
 
 import java.util.Locale;
 
-/// Operating system and processor, in the words that etcd's releases use.
+/// An operating system and architecture, named as in etcd's releases.
 ///
 /// @param os such as `linux` or `darwin`
 /// @param arch such as `amd64` or `arm64`
 public record Platform(String os, String arch) {
-    /// From the values of Java's `os.name` and `os.arch`.
+    /// Converts the values of Java's `os.name` and `os.arch`.
     static Platform of(String osName, String osArch) {
         var os = osName.toLowerCase(Locale.ROOT).startsWith("mac") ? "darwin" : osName;
         var arch =

@@ -3,19 +3,19 @@ package dev.quorate.manager.release;
 import java.util.Arrays;
 import java.util.Optional;
 
-/// Where the binaries of a release came from.
+/// The source of a release's binaries.
 public enum ReleaseOrigin {
-    /// A directory that `QUORATE_ETCD_BIN` names.
+    /// A directory in `QUORATE_ETCD_BIN`.
     CONFIGURED("configured"),
-    /// A directory of `PATH`.
+    /// A directory in `PATH`.
     ON_PATH("path"),
     /// The official release archive, checked against its SHA256SUMS.
     OFFICIAL("official"),
-    /// Built here from etcd's Go modules.
+    /// Built locally from etcd's Go modules.
     GO_MODULES("go-modules"),
     /// Unpacked from Debian's packages.
     DEBIAN("debian"),
-    /// Brought by a person, from a file or directory.
+    /// Imported by the operator from an archive or directory.
     IMPORTED("imported");
 
     private final String label;
@@ -24,7 +24,7 @@ public enum ReleaseOrigin {
         this.label = label;
     }
 
-    /// The stable name, as written in records and shown in JSON.
+    /// Returns the stable name used in stored records and JSON output.
     public String label() {
         return label;
     }

@@ -1,19 +1,19 @@
 package dev.quorate.manager.release;
 
-/// Told what an installation is doing, from the thread that does it.
+/// Receives progress reports from an installation, on the installing thread.
 @FunctionalInterface
 public interface ReleaseProgress {
-    /// Listens to nothing.
+    /// Ignores all reports.
     ReleaseProgress SILENT = text -> {};
 
-    /// A new phase begins.
+    /// Reports the start of a phase.
     ///
-    /// @param text for a person, such as `downloading etcd-v3.6.16-linux-amd64.tar.gz`
+    /// @param text a step line, such as `Downloading etcd-v3.6.16-linux-amd64.tar.gz`
     void phase(String text);
 
-    /// More of the current phase is done.
+    /// Reports progress in the current phase.
     ///
-    /// @param done bytes so far
-    /// @param total bytes in all, or -1 when not known
+    /// @param done the bytes processed so far
+    /// @param total the total bytes, or -1 if unknown
     default void bytes(long done, long total) {}
 }

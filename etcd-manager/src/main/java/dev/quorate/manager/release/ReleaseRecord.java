@@ -9,8 +9,8 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 
-/// `release.json` beside the binaries in the cache: what they are and where they came from. Its
-/// digests are the pins of a cached release.
+/// The `release.json` file next to cached binaries. It records their version, source and pinned
+/// digests.
 public record ReleaseRecord(
         int format,
         String version,
@@ -36,8 +36,8 @@ public record ReleaseRecord(
                 DigestNames.names(binaries.digests()));
     }
 
-    /// What the record in a directory says; empty when there is none, or none that can be used: the
-    /// release then counts as not installed.
+    /// Reads the record in a directory. Returns empty if it is missing or unusable; the release
+    /// then counts as not installed.
     public static Optional<EtcdBinaries> in(
             Path directory, EtcdVersion version, Platform platform) {
         try {

@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// Asks binaries for their version by running them.
+/// Determines the version of binaries by running them.
 public final class VersionProbe {
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
@@ -19,7 +19,7 @@ public final class VersionProbe {
         this.machine = machine;
     }
 
-    /// Why a directory does not hold the binaries of a version; empty when it does.
+    /// Checks that a directory contains the binaries of a version. Returns the problem, if any.
     public Optional<String> problem(Path directory, EtcdVersion wanted)
             throws InterruptedException {
         for (var binary : EtcdBinary.of(wanted)) {
@@ -34,7 +34,7 @@ public final class VersionProbe {
                 var found = version(directory, binary);
                 if (!found.equals(wanted)) {
                     return Optional.of(
-                            "%s is %s, not %s"
+                            "%s is version %s, not %s"
                                     .formatted(
                                             directory.resolve(binary.fileName()), found, wanted));
                 }
@@ -45,7 +45,7 @@ public final class VersionProbe {
         return Optional.empty();
     }
 
-    /// @throws IOException when it does not run here or does not tell its version
+    /// @throws IOException if the binary cannot be run or does not print its version
     public EtcdVersion version(Path directory, EtcdBinary binary)
             throws IOException, InterruptedException {
         var file = directory.resolve(binary.fileName());
@@ -58,7 +58,7 @@ public final class VersionProbe {
         return binary.versionIn(result.output())
                 .orElseThrow(() ->
                         new IOException(
-                                "%s does not tell its version: %s"
+                                "cannot determine the version of %s: %s"
                                         .formatted(file, result.lastLine())));
     }
 }

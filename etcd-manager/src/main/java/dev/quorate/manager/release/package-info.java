@@ -1,4 +1,4 @@
-/// Which etcd to run: find, fetch, build or import a version's binaries.
+/// Describes etcd releases: their binaries, platforms, sources and pinned digests.
 @NullMarked
 package dev.quorate.manager.release;
 

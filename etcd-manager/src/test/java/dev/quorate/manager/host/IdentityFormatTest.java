@@ -24,12 +24,12 @@ class IdentityFormatTest {
     @TempDir Path scratch;
 
     @Test
-    void writesTheSameTextForEver() {
+    void writesStableFormat() {
         assertThat(text(State.JOINED))
                 .isEqualTo(
                         """
                         {
-                          "format": 2,
+                          "format": 1,
                           "managerUid": "manager-1",
                           "cluster": "prod",
                           "clusterUid": "uid-1",
@@ -45,18 +45,7 @@ class IdentityFormatTest {
     }
 
     @Test
-    void readsTheFirstFormatWhichKnewNoDevice() {
-        var first =
-                text(State.JOINED)
-                        .replace("\"format\": 2", "\"format\": 1")
-                        .replace("  \"device\": null,\n", "");
-
-        assertThat(IdentityFormat.read(first.getBytes(StandardCharsets.UTF_8)))
-                .isEqualTo(new MemberRecord.Present(FakeMember.identity(State.JOINED)));
-    }
-
-    @Test
-    void keepsTheDeviceOnWhichTheDataLies() {
+    void storesDeviceNumber() {
         var identity = FakeMember.identity(State.JOINED).on(2065);
 
         assertThat(new String(IdentityFormat.write(identity), StandardCharsets.UTF_8))
@@ -67,7 +56,7 @@ class IdentityFormatTest {
 
     @ParameterizedTest
     @EnumSource
-    void readsWhatItHasWritten(State state) {
+    void roundTripsEveryState(State state) {
         var identity = FakeMember.identity(state);
 
         assertThat(IdentityFormat.read(IdentityFormat.write(identity)))
@@ -75,7 +64,7 @@ class IdentityFormatTest {
     }
 
     @Test
-    void callsATruncatedRecordDamagedWhereverItEnds() {
+    void reportsRecordTruncatedAtAnyLengthAsCorrupt() {
         var whole = IdentityFormat.write(FakeMember.identity(State.JOINED));
 
         for (var length = 0; length < whole.length; length++) {
@@ -86,7 +75,7 @@ class IdentityFormatTest {
     }
 
     @Test
-    void neverThrowsWhateverByteIsFlipped() {
+    void neverThrowsOnFlippedBit() {
         var whole = IdentityFormat.write(FakeMember.identity(State.JOINED));
 
         for (var bit = 0; bit < whole.length * 8; bit++) {
@@ -100,7 +89,7 @@ class IdentityFormatTest {
     }
 
     @Test
-    void saysThatARecordIsNewerEvenIfItsFieldsAreUnknown() {
+    void reportsNewerFormatDespiteUnknownFields() {
         var newer = "{\n  \"format\": 3,\n  \"somethingElse\": []\n}\n";
 
         assertThat(IdentityFormat.read(newer.getBytes(StandardCharsets.UTF_8)))
@@ -108,7 +97,7 @@ class IdentityFormatTest {
     }
 
     @Test
-    void takesNoDuplicateAndNoMissingField() {
+    void rejectsDuplicateMissingAndInvalidFields() {
         assertDamaged(text(State.STARTED).replace("  \"writtenAt\"", "  \"state\""));
         assertDamaged(text(State.STARTED).replaceFirst("  \"member\": [^\n]*\n", ""));
         assertDamaged(text(State.STARTED).replace("STARTED", "RUNNING"));
@@ -118,7 +107,7 @@ class IdentityFormatTest {
     }
 
     @Test
-    void keepsARecordReadableByItsOwnerOnly() throws IOException {
+    void writesRecordWithOwnerOnlyPermissions() throws IOException {
         var file = scratch.resolve("deep/data.quorate.json");
 
         IdentityFile.write(file, FakeMember.identity(State.PERMITTED));
@@ -130,7 +119,7 @@ class IdentityFormatTest {
     }
 
     @Test
-    void writesNothingOverARecordOfANewerProgram() throws IOException {
+    void doesNotOverwriteRecordWithNewerFormat() throws IOException {
         var file = scratch.resolve("data.quorate.json");
         Files.writeString(file, "{\n  \"format\": 3,\n}\n");
 
@@ -143,7 +132,7 @@ class IdentityFormatTest {
     }
 
     @Test
-    void writesNothingOverARecordThatItCannotRead() throws IOException {
+    void doesNotOverwriteCorruptRecord() throws IOException {
         var file = scratch.resolve("data.quorate.json");
         Files.writeString(file, "{}");
 

@@ -16,7 +16,7 @@ class OutlivesTheManagerTest {
     @TempDir Path scratch;
 
     @Test
-    void aMemberLivesOnWhenItsManagerIsKilledAndIsAdoptedByTheNext() throws Exception {
+    void memberSurvivesKilledManagerAndIsAdoptedByNext() throws Exception {
         try (var member = new FakeMember(scratch)) {
             var manager = manager();
             try (var said = manager.inputReader()) {
@@ -48,7 +48,7 @@ class OutlivesTheManagerTest {
                 .start();
     }
 
-    /// Another JVM that starts the member and stays until it is killed.
+    /// A separate JVM that starts the member and runs until it is killed.
     static final class Manager {
         private Manager() {}
 

@@ -15,8 +15,8 @@ import java.time.ZoneOffset;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// A machine of its own in a temporary directory: a cache, an empty `PATH`, and programs that only
-/// tell a version. Nothing real is found from there, and no network is reached.
+/// An isolated machine in a temporary directory, with a cache, an empty `PATH` and fake binaries
+/// that only print a version. It finds no real binaries and uses no network.
 public final class Bench {
     public static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
@@ -29,7 +29,7 @@ public final class Bench {
         Files.createDirectories(path());
         environment.put("PATH", path().toString());
         environment.put("QUORATE_CACHE", cache().toString());
-        // What a test does not set up itself must not be looked for elsewhere.
+        // Prevents downloads that a test has not set up.
         environment.put("QUORATE_ETCD_MIRROR", root.resolve("no-mirror").toUri().toString());
     }
 
@@ -45,7 +45,7 @@ public final class Bench {
         return root.resolve(name);
     }
 
-    /// Where the cache keeps a version.
+    /// Returns the cache directory of a version.
     public Path cached(String version) {
         return cache().resolve("etcd").resolve(version).resolve("linux-amd64");
     }
@@ -73,12 +73,12 @@ public final class Bench {
         return new EtcdReleases(machine(), Clock.fixed(NOW, ZoneOffset.UTC));
     }
 
-    /// A program on the bench's `PATH`.
+    /// Creates a script on the `PATH`.
     public void program(String name, String script) throws IOException {
         executable(path().resolve(name), script);
     }
 
-    /// Binaries that say that they are of a version.
+    /// Creates fake binaries that report the given version.
     public static Path binaries(Path directory, String version) throws IOException {
         Files.createDirectories(directory);
         for (var binary : EtcdBinary.of(EtcdVersion.parse(version))) {
@@ -102,12 +102,12 @@ public final class Bench {
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 
-    /// Changes a binary without changing what it says.
+    /// Changes a binary's digest but not its output.
     public static void tamper(Path binary) throws IOException {
         Files.writeString(binary, Files.readString(binary) + "# changed\n");
     }
 
-    /// The archive of a release, as the official place has it.
+    /// Builds an archive with the layout of an official release.
     public static byte[] archive(String version) throws IOException {
         var folder = "etcd-v%s-linux-amd64/".formatted(version);
         var tar = new TarWriter().directory(folder).file(folder + "README.md", "about etcd");
@@ -117,7 +117,7 @@ public final class Bench {
         return tar.gzipped();
     }
 
-    /// A mirror directory with the archive of a release and its checksums.
+    /// Creates a mirror directory with a release archive and its checksums.
     Path mirror(String version, byte[] archive, String digest) throws IOException {
         var mirror = root.resolve("mirror");
         var folder = Files.createDirectories(mirror.resolve("v" + version));

@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// The Go toolchain is played by a script.
+/// Uses a script in place of the Go toolchain.
 class BuildingTest {
     private static final EtcdVersion WANTED = EtcdVersion.parse("3.6.16");
 
@@ -25,7 +25,7 @@ class BuildingTest {
     }
 
     @Test
-    void buildsTheThreeProgramsInAModuleOfItsOwnWithTheChecksumDatabaseOn() throws Exception {
+    void buildsAllBinariesInOwnModuleWithChecksumDatabase() throws Exception {
         bench.with("GOSUMDB", "off").with("GOFLAGS", "-mod=vendor").with("GOPRIVATE", "*");
         var built = Bench.binaries(bench.directory("built"), "3.6.16");
         bench.program(
@@ -57,7 +57,7 @@ class BuildingTest {
     }
 
     @Test
-    void saysWhenTheModuleProxyDoesNotServeTheVersion() throws Exception {
+    void reportsVersionMissingFromModuleProxy() throws Exception {
         bench.program(
                 "go", "echo 'go: server/v3@v3.6.16: unknown revision server/v3.6.16'; exit 1\n");
 
@@ -68,7 +68,7 @@ class BuildingTest {
     }
 
     @Test
-    void keepsGosOwnFilesOutsideTheModuleWhereTheUserHasNoHome() throws Exception {
+    void usesTemporaryHomeOutsideModuleWhenHomeIsUnset() throws Exception {
         bench.without("HOME");
         bench.program("go", "[ -d \"$HOME\" ] && echo \"home $HOME, module $PWD\" && exit 1\n");
 
@@ -78,7 +78,7 @@ class BuildingTest {
     }
 
     @Test
-    void saysWhyABuildFailed() throws Exception {
+    void reportsBuildError() throws Exception {
         bench.program(
                 "go",
                 "[ \"$1\" = build ] && { echo 'x.go:1: undefined: y'; echo; exit 2; }\nexit 0\n");
@@ -87,7 +87,7 @@ class BuildingTest {
     }
 
     @Test
-    void knowsThat34CannotBeBuilt() throws Exception {
+    void doesNotTryToBuild34() throws Exception {
         bench.program("go", "echo > " + bench.directory("asked") + "\n");
 
         assertThat(failure(EtcdVersion.parse("3.4.23")))

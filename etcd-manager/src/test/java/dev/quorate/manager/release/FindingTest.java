@@ -31,7 +31,7 @@ class FindingTest {
     }
 
     @Test
-    void prefersConfiguredDirectoriesToTheCacheAndTheCacheToThePath() throws Exception {
+    void searchesConfiguredDirectoriesThenCacheThenPath() throws Exception {
         Bench.binaries(bench.path(), "3.6.16");
         assertThat(bench.releases().find(WANTED))
                 .hasValueSatisfying(b -> assertThat(b.origin()).isEqualTo(ReleaseOrigin.ON_PATH));
@@ -49,7 +49,7 @@ class FindingTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"3.6.16", "v3.6.16"})
-    void looksIntoTheSubdirectoryNamedByTheVersion(String name) throws Exception {
+    void searchesSubdirectoryNamedAfterVersion(String name) throws Exception {
         var configured = bench.directory("configured");
         var holder = Bench.binaries(configured.resolve(name), "3.6.16");
         Bench.binaries(configured.resolve("3.5.35"), "3.5.35");
@@ -60,8 +60,7 @@ class FindingTest {
     }
 
     @Test
-    void passesOverADirectoryWhoseEtcdIsOfAnotherVersionWhateverTheDirectoryIsCalled()
-            throws Exception {
+    void skipsWrongVersionRegardlessOfDirectoryName() throws Exception {
         Bench.binaries(bench.directory("configured").resolve("3.6.16"), "3.6.15");
         bench.with("QUORATE_ETCD_BIN", bench.directory("configured"));
         Bench.binaries(bench.path(), "3.6.16");
@@ -72,7 +71,7 @@ class FindingTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"etcdctl", "etcdutl"})
-    void passesOverAnEtcdWithoutItsToolsOrWithThoseOfAnotherVersion(String tool) throws Exception {
+    void skipsEtcdWithMissingOrMismatchedTools(String tool) throws Exception {
         Bench.binaries(bench.path(), "3.6.16");
         Files.delete(bench.path().resolve(tool));
         assertThat(bench.releases().find(WANTED)).isEmpty();
@@ -83,7 +82,7 @@ class FindingTest {
     }
 
     @Test
-    void wantsNoEtcdutlBefore35() throws Exception {
+    void doesNotRequireEtcdutlBefore35() throws Exception {
         Bench.binaries(bench.path(), "3.4.23");
 
         var found = bench.releases().find(EtcdVersion.parse("3.4.23")).orElseThrow();
@@ -94,7 +93,7 @@ class FindingTest {
     }
 
     @Test
-    void doesNotTakeWhatCannotRunHereForEtcd() throws Exception {
+    void skipsBinaryThatCannotRun() throws Exception {
         Bench.binaries(bench.path(), "3.6.16");
         Files.write(bench.path().resolve("etcd"), new byte[] {0x7f, 'E', 'L', 'F', 9, 9, 9, 9});
 
@@ -102,7 +101,7 @@ class FindingTest {
     }
 
     @Test
-    void keepsEtcdsOwnVariablesAwayFromTheBinariesThatItAsks() throws Exception {
+    void removesEtcdVariablesFromProbeEnvironment() throws Exception {
         Bench.binaries(bench.path(), "3.6.16");
         Bench.executable(
                 bench.path().resolve("etcd"),
@@ -113,7 +112,7 @@ class FindingTest {
     }
 
     @Test
-    void pinsWhatItFindsAndTellsAChangeWithBothDigestsBeforeAStart() throws Exception {
+    void pinsBinariesAndReportsChangeWithBothDigests() throws Exception {
         Bench.binaries(bench.path(), "3.6.16");
         var first = bench.releases().find(WANTED).orElseThrow();
         assertThat(first.verified(EtcdBinary.ETCD)).isEqualTo(bench.path().resolve("etcd"));
@@ -134,7 +133,7 @@ class FindingTest {
     }
 
     @Test
-    void doesNotRunAChangedBinaryToAskForItsVersion() throws Exception {
+    void doesNotRunChangedBinaryToProbeVersion() throws Exception {
         Bench.binaries(bench.path(), "3.6.16");
         assertThat(bench.releases().find(WANTED)).isPresent();
 
@@ -146,7 +145,7 @@ class FindingTest {
     }
 
     @Test
-    void takesAPersonsWordForAChangedDirectory() throws Exception {
+    void importPinsChangedDirectory() throws Exception {
         var own = Bench.binaries(bench.directory("own"), "3.6.16");
         bench.with("QUORATE_ETCD_BIN", own);
         bench.releases().find(WANTED);
@@ -160,7 +159,7 @@ class FindingTest {
     }
 
     @Test
-    void saysWhenABinaryIsGone() throws Exception {
+    void reportsMissingBinary() throws Exception {
         Bench.binaries(bench.path(), "3.6.16");
         var found = bench.releases().find(WANTED).orElseThrow();
         Files.delete(found.etcdctl());
@@ -180,7 +179,7 @@ class FindingTest {
                 "{\"format\": 1, \"pins\": [{\"etcd\": \"ETCD\", \"version\": \"3.6.16\","
                         + " \"sha256\": {\"etcd\": \"12\"}, \"pinnedAt\": \"\"}]}"
             })
-    void doesNotPinAnewBecauseThePinsWereDamaged(String content) throws Exception {
+    void doesNotPinAgainWhenPinFileIsCorrupt(String content) throws Exception {
         Bench.binaries(bench.path(), "3.6.16");
         Files.createDirectories(bench.cache());
         Files.writeString(
@@ -194,7 +193,7 @@ class FindingTest {
     }
 
     @Test
-    void ignoresPathsThatDependOnWhereACommandWasTyped() throws Exception {
+    void ignoresRelativePaths() throws Exception {
         bench.with("PATH", ":.:relative:" + bench.path()).with("QUORATE_ETCD_BIN", "relative");
 
         assertThat(bench.machine().directories("PATH")).containsExactly(bench.path());

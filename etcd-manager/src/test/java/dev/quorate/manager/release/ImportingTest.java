@@ -30,7 +30,7 @@ class ImportingTest {
     }
 
     @Test
-    void takesAnArchiveOfTheDigestThatAPersonGives() throws Exception {
+    void importsArchiveWithMatchingDigest() throws Exception {
         var archive = Files.write(bench.directory("any-name"), Bench.archive("3.6.16"));
 
         var digest = Sha256.of(archive).hex().toUpperCase(Locale.ROOT);
@@ -43,7 +43,7 @@ class ImportingTest {
     }
 
     @Test
-    void takesADirectoryWhoseEtcdHasTheDigestThatAPersonGives() throws Exception {
+    void importsDirectoryWithMatchingEtcdDigest() throws Exception {
         var unpacked = Bench.binaries(bench.directory("unpacked"), "3.6.16");
 
         imported(unpacked, Sha256.of(unpacked.resolve("etcd")).hex()).verify();
@@ -52,7 +52,7 @@ class ImportingTest {
     }
 
     @Test
-    void runsNothingThatIsNotOfThatDigest() throws Exception {
+    void runsNothingOnDigestMismatch() throws Exception {
         var unpacked = Bench.binaries(bench.directory("unpacked"), "3.6.16");
         var ran = bench.directory("ran");
         Bench.executable(unpacked.resolve("etcd"), "echo > " + ran + "\n");
@@ -68,7 +68,7 @@ class ImportingTest {
     }
 
     @Test
-    void refusesWhatIsNotThere() {
+    void rejectsMissingSource() {
         var refusal = refused(bench.directory("nowhere"), null);
 
         assertThat(refusal.failure()).isEqualTo(Failure.NOT_FOUND);
@@ -76,7 +76,7 @@ class ImportingTest {
     }
 
     @Test
-    void refusesADigestThatIsNone() throws Exception {
+    void rejectsMalformedDigest() throws Exception {
         var archive = Files.write(bench.directory("archive"), Bench.archive("3.6.16"));
 
         assertThat(refused(archive, "abc").failure()).isEqualTo(Failure.BAD_INPUT);
@@ -84,12 +84,13 @@ class ImportingTest {
     }
 
     @Test
-    void refusesOtherVersionsAndOtherFilesAndSaysWhatTheyAre() throws Exception {
+    void rejectsWrongVersionAndInvalidFilesWithReason() throws Exception {
         var older = Files.write(bench.directory("older"), Bench.archive("3.5.35"));
         var text = Files.writeString(bench.directory("text"), "a page that says 404");
         var empty = Files.createDirectory(bench.directory("empty"));
 
-        assertThat(refused(older, null)).hasMessageContaining("its etcd is 3.5.35, not 3.6.16");
+        assertThat(refused(older, null))
+                .hasMessageContaining("import: etcd is version 3.5.35, not 3.6.16");
         assertThat(refused(text, null)).hasMessageContaining("not a valid .tar.gz archive");
         assertThat(refused(empty, null)).hasMessageContaining("has no executable etcd");
         assertThat(refused(empty, null).failure()).isEqualTo(Failure.BAD_INPUT);
@@ -97,7 +98,7 @@ class ImportingTest {
     }
 
     @Test
-    void keepsWhatIsInstalledWhenTheImportFails() throws Exception {
+    void keepsInstalledReleaseWhenImportFails() throws Exception {
         var before = imported(Bench.binaries(bench.directory("good"), "3.6.16"), null);
 
         refused(Files.writeString(bench.directory("bad"), "no archive"), null);
@@ -107,7 +108,7 @@ class ImportingTest {
     }
 
     @Test
-    void replacesWhatIsInstalledByWhatAPersonBrings() throws Exception {
+    void replacesInstalledRelease() throws Exception {
         var first = imported(Bench.binaries(bench.directory("first"), "3.6.16"), null);
         var other = Bench.binaries(bench.directory("other"), "3.6.16");
         Bench.tamper(other.resolve("etcd"));

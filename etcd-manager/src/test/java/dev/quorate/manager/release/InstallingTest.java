@@ -36,7 +36,7 @@ public class InstallingTest {
     }
 
     @Test
-    void installsTheOfficialArchiveWithARecordOfWhereItCameFrom() throws Exception {
+    void installsOfficialArchiveAndRecordsSource() throws Exception {
         var archive = Bench.archive("3.6.16");
         bench.mirror("3.6.16", archive, Bench.digest(archive));
 
@@ -58,7 +58,7 @@ public class InstallingTest {
     }
 
     @Test
-    void refusesAnArchiveThatIsNotWhatItsChecksumSaysAndGoesToNoOtherSource() throws Exception {
+    void rejectsChecksumMismatchWithoutTryingOtherSources() throws Exception {
         bench.mirror("3.6.16", Bench.archive("3.6.16"), "1".repeat(64));
         bench.program("go", "echo > " + bench.directory("asked") + "\n");
 
@@ -74,21 +74,21 @@ public class InstallingTest {
     }
 
     @Test
-    void doesNotInstallAnArchiveOfAnotherVersion() throws Exception {
+    void rejectsArchiveOfOtherVersion() throws Exception {
         var archive = Bench.archive("3.6.15");
         bench.mirror("3.6.16", archive, Bench.digest(archive));
 
         var refusal = refusal(() -> bench.releases().install(WANTED, ReleaseProgress.SILENT));
 
         assertThat(refusal)
-                .hasMessageContaining("official release: its etcd is 3.6.15, not 3.6.16");
+                .hasMessageContaining("official release: etcd is version 3.6.15, not 3.6.16");
         assertThat(bench.releases().find(WANTED)).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(
             strings = {"not an address", "ftp://host/x", "relative/x", "file:x", "https://h/?q"})
-    void refusesAMirrorThatIsNoAddress(String mirror) {
+    void rejectsInvalidMirrorUrl(String mirror) {
         bench.with("QUORATE_ETCD_MIRROR", mirror);
 
         var refusal = refusal(() -> bench.releases().install(WANTED, ReleaseProgress.SILENT));
@@ -98,7 +98,7 @@ public class InstallingTest {
     }
 
     @Test
-    void namesEverythingThatItTriedAndWhyItFailed() throws Exception {
+    void reportsErrorOfEverySource() throws Exception {
         Bench.binaries(bench.path(), "3.6.15");
         bench.with("QUORATE_ETCD_BIN", bench.directory("empty"));
 
@@ -107,22 +107,23 @@ public class InstallingTest {
         assertThat(refusal.failure()).isEqualTo(Failure.NOT_FOUND);
         assertThat(refusal.problem().lines())
                 .containsExactly(
-                        "etcd 3.6.16 for linux-amd64 is not on this machine, and no source has it:",
+                        "cannot find or install etcd 3.6.16 for linux-amd64:",
                         "  QUORATE_ETCD_BIN: no etcd 3.6.16 in " + bench.directory("empty"),
                         "  cache: no etcd 3.6.16 in " + bench.cache().resolve("etcd"),
-                        "  PATH: %s is 3.6.15, not 3.6.16".formatted(bench.path().resolve("etcd")),
+                        "  PATH: %s is version 3.6.15, not 3.6.16"
+                                .formatted(bench.path().resolve("etcd")),
                         "  PATH: no etcd 3.6.16",
                         "  official release: %s does not exist"
                                 .formatted(bench.directory("no-mirror/v3.6.16/SHA256SUMS")),
-                        "  Go modules: there is no go on the PATH",
-                        "  Debian packages: there is no apt-cache on the PATH");
+                        "  Go modules: go not found in PATH",
+                        "  Debian packages: apt-cache not found in PATH");
         assertThat(refusal.remedy())
                 .contains("etcd-v3.6.16-linux-amd64.tar.gz")
                 .contains("quorate etcd install 3.6.16 --from FILE");
     }
 
     @Test
-    void refusesAVersionThatLosesData() {
+    void refusesVersionWithDataLossBug() {
         var refusal =
                 refusal(() ->
                         bench.releases()
@@ -134,7 +135,7 @@ public class InstallingTest {
     }
 
     @Test
-    void asksNoSourceForWhatIsInstalledAndUnchanged() throws Exception {
+    void doesNotDownloadUnmodifiedInstalledRelease() throws Exception {
         var archive = Bench.archive("3.6.16");
         var mirror = bench.mirror("3.6.16", archive, Bench.digest(archive));
         var first = bench.releases().install(WANTED, ReleaseProgress.SILENT);
@@ -144,7 +145,7 @@ public class InstallingTest {
     }
 
     @Test
-    void installsNothingWhereAConfiguredDirectoryHasIt() throws Exception {
+    void installsNothingWhenConfiguredDirectoryHasVersion() throws Exception {
         var own = Bench.binaries(bench.directory("own"), "3.6.16");
         bench.with("QUORATE_ETCD_BIN", own);
 
@@ -161,7 +162,7 @@ public class InstallingTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"etcd", "etcdutl", "release.json"})
-    void replacesAnInstalledReleaseThatWasChanged(String file) throws Exception {
+    void reinstallsModifiedRelease(String file) throws Exception {
         var archive = Bench.archive("3.6.16");
         bench.mirror("3.6.16", archive, Bench.digest(archive));
         bench.releases().install(WANTED, ReleaseProgress.SILENT);
@@ -174,7 +175,7 @@ public class InstallingTest {
     }
 
     @Test
-    void takesNoReleaseOfAnotherPlatformForOneOfThis() throws Exception {
+    void ignoresReleaseForOtherPlatform() throws Exception {
         var archive = Bench.archive("3.6.16");
         bench.mirror("3.6.16", archive, Bench.digest(archive));
         bench.releases().install(WANTED, ReleaseProgress.SILENT);
@@ -185,7 +186,7 @@ public class InstallingTest {
     }
 
     @Test
-    void clearsWhatAnInterruptedInstallationLeftAndNothingElse() throws Exception {
+    void deletesOnlyLeftoversOfInterruptedInstallation() throws Exception {
         var archive = Bench.archive("3.6.16");
         bench.mirror("3.6.16", archive, Bench.digest(archive));
         var versions = Files.createDirectories(bench.cached("3.6.16").resolveSibling(""));
@@ -200,10 +201,10 @@ public class InstallingTest {
     }
 
     @Test
-    void tellsPhasesAndBytes() throws Exception {
+    void reportsPhasesAndBytes() throws Exception {
         var archive = Bench.archive("3.6.16");
         bench.mirror("3.6.16", archive, Bench.digest(archive));
-        var told = new ArrayList<String>();
+        var reports = new ArrayList<String>();
 
         bench.releases()
                 .install(
@@ -211,18 +212,18 @@ public class InstallingTest {
                         new ReleaseProgress() {
                             @Override
                             public void phase(String text) {
-                                told.add(text);
+                                reports.add(text);
                             }
 
                             @Override
                             public void bytes(long done, long total) {
-                                told.add(done + "/" + total);
+                                reports.add(done + "/" + total);
                             }
                         });
 
-        assertThat(told)
+        assertThat(reports)
                 .contains(
-                        "downloading etcd-v3.6.16-linux-amd64.tar.gz",
+                        "Downloading etcd-v3.6.16-linux-amd64.tar.gz",
                         archive.length + "/" + archive.length);
     }
 

@@ -17,12 +17,12 @@ class MachineTest {
         "Linux, ppc64le, linux-ppc64le",
         "Mac OS X, aarch64, darwin-arm64"
     })
-    void namesItsPlatformAsEtcdsReleasesDo(String osName, String osArch, String platform) {
+    void usesPlatformNamesOfEtcdReleases(String osName, String osArch, String platform) {
         assertThat(new Machine(Map.of(), osName, osArch, "ops").platform()).hasToString(platform);
     }
 
     @Test
-    void keepsItsEnvironmentOutOfLogs() {
+    void omitsEnvironmentFromToString() {
         var machine = new Machine(Map.of("SOME_KEY", "secret"), "Linux", "amd64", "ops");
 
         assertThat(machine.toString()).doesNotContain("secret");

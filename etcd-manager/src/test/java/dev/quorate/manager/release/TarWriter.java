@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.zip.GZIPOutputStream;
 
-/// Writes tar archives, also such as no honest program would write.
+/// Writes tar archives, including malformed and malicious ones.
 public final class TarWriter {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 
@@ -21,7 +21,7 @@ public final class TarWriter {
         return entry(name, type, target, 0, "");
     }
 
-    /// @param size as the header says it, whatever the content is
+    /// @param size the size in the header, which may differ from that of the content
     public TarWriter entry(String name, char type, String target, long size, String content) {
         var header = new byte[512];
         put(header, 0, name);

@@ -25,7 +25,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Installations by several processes, and by one that is killed.
+/// Tests concurrent and interrupted installations.
 class TwoProcessesTest {
     private static final EtcdVersion WANTED = EtcdVersion.parse("3.6.16");
     private static final int LIMIT_SECONDS = 60;
@@ -37,7 +37,7 @@ class TwoProcessesTest {
     final CountDownLatch downloading = new CountDownLatch(1);
     final CountDownLatch mayFinish = new CountDownLatch(1);
 
-    /// A mirror that sends half of the archive and the rest when it is told to.
+    /// Starts a mirror that sends half of the archive, and the rest on a signal.
     @BeforeEach
     void startMirror() throws IOException {
         bench = new Bench(directory);
@@ -75,12 +75,12 @@ class TwoProcessesTest {
     }
 
     @Test
-    void theSecondWaitsForTheFirstAndTakesItsResult() throws Exception {
+    void secondProcessWaitsAndReusesResult() throws Exception {
         var first = installElsewhere();
         await(downloading);
         var second = installElsewhere();
         var waiting =
-                second.inputReader().lines().anyMatch(l -> l.startsWith("waiting for another"));
+                second.inputReader().lines().anyMatch(l -> l.startsWith("Waiting for another"));
         mayFinish.countDown();
 
         assertThat(waiting).isTrue();
@@ -91,7 +91,7 @@ class TwoProcessesTest {
     }
 
     @Test
-    void theNextSucceedsAfterOneWasKilledHalfWay() throws Exception {
+    void succeedsAfterKilledInstallation() throws Exception {
         var killed = installElsewhere();
         await(downloading);
         var partial = bench.cached("3.6.16").resolveSibling(".partial-linux-amd64");
@@ -107,7 +107,7 @@ class TwoProcessesTest {
     }
 
     @Test
-    void threadsOfOneProcessTakeTurnsToo() throws Exception {
+    void serializesThreadsOfOneProcess() throws Exception {
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             var told = new CountDownLatch(1);
             var first =
@@ -119,7 +119,7 @@ class TwoProcessesTest {
                                     .install(
                                             WANTED,
                                             text -> {
-                                                if (text.startsWith("waiting")) {
+                                                if (text.startsWith("Waiting")) {
                                                     told.countDown();
                                                 }
                                             }));
@@ -161,7 +161,7 @@ class TwoProcessesTest {
         }
     }
 
-    /// What the other process runs; its environment is the bench's.
+    /// The main class of the second process, which runs with the test machine's environment.
     static final class Installation {
         private Installation() {}
 

@@ -211,7 +211,9 @@ final class ModelHosts implements Host {
                     world.tell("%s: the data on %s is set aside", program.name(), host.name());
                     var had = machine.record().isPresent() || machine.data().isPresent();
                     machine.setAside();
-                    return had ? Optional.of(host.dataDir().resolve("aside")) : Optional.empty();
+                    return had
+                            ? Optional.of(host.dataDir().resolve("quarantine"))
+                            : Optional.empty();
                 });
     }
 

@@ -1,12 +1,9 @@
 package dev.quorate.backup.snapshot.bolt;
 
-import dev.quorate.backup.snapshot.StateReader;
-import dev.quorate.backup.snapshot.mvcc.EntryCursor;
-
 import java.lang.foreign.Arena;
 
-/// The buckets of one mapped file, as cursors. Each method that takes a [OffHeapBitSet] reads every
-/// page at most once with it.
+/// Opens cursors over the buckets of a mapped file. Methods that take an [OffHeapBitSet] record
+/// visited pages in it and read each page at most once.
 public final class BoltBuckets {
 
     private final FileBytes bytes;
@@ -33,7 +30,7 @@ public final class BoltBuckets {
         return BucketList.read(bytes, meta, reached);
     }
 
-    /// The buckets, among them all that etcd makes before it serves.
+    /// Lists the buckets and checks that those that etcd creates at startup exist.
     public BucketList requiredBuckets(OffHeapBitSet reached) throws SnapshotException {
         var buckets = buckets(reached);
         for (var name : BucketName.REQUIRED) {
@@ -44,44 +41,18 @@ public final class BoltBuckets {
         return buckets;
     }
 
-    public StateReader stateReader(OffHeapBitSet reached) throws SnapshotException {
-        return new StateReader(bytes, meta, reached, buckets(reached));
-    }
-
     public TreeCursor tree(OffHeapBitSet reached, BucketHeader bucket) {
         return new TreeCursor(bytes, meta, reached, bucket);
     }
 
-    /// The entries of the `key` bucket, with a set of pages of their own.
-    public EntryCursor entries(Arena arena) throws SnapshotException {
-        var reached = pageSet(arena);
-        var key = buckets(reached).find(BucketName.KEY);
-        if (key.isEmpty()) {
-            throw missing(BucketName.KEY);
-        }
-        return entries(tree(reached, key.get()));
-    }
-
-    /// Revision of the last entry, 0 without any.
-    public long lastMain() throws SnapshotException {
-        try (var arena = Arena.ofConfined()) {
-            var entries = entries(arena);
-            return entries.last() ? entries.main() : 0;
-        }
-    }
-
-    public EntryCursor entries(TreeCursor tree) {
-        return new EntryCursor(bytes, tree);
-    }
-
-    /// Adds the freelist's own pages, where there is a freelist, to those reached.
+    /// Marks the freelist's own pages as visited, if there is a freelist.
     public void reachFreelist(OffHeapBitSet reached) throws SnapshotException {
         if (meta.hasFreelist()) {
             new Freelist(bytes, meta).reach(reached);
         }
     }
 
-    /// @param reached every page in use
+    /// @param reached all pages in use
     public void checkFreelist(OffHeapBitSet reached, Arena arena) throws SnapshotException {
         if (meta.hasFreelist()) {
             new Freelist(bytes, meta).check(reached, pageSet(arena));
@@ -92,6 +63,6 @@ public final class BoltBuckets {
         return new SnapshotException(
                 Corruption.Kind.BUCKET_MISSING,
                 meta.rootPage() * meta.pageBytes(),
-                "there is no bucket " + bucket);
+                "missing bucket " + bucket);
     }
 }

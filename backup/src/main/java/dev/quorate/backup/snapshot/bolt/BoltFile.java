@@ -16,12 +16,12 @@ import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The outer shape of a snapshot file: which meta page holds, where the database ends, whether a
-/// trailer follows.
+/// The top-level layout of a snapshot file: the current meta page, the end of the database, and the
+/// trailer.
 ///
-/// @param meta the valid meta page of the newest transaction
-/// @param databaseBytes the file without its trailer
-/// @param findings about the outer shape, none of which keeps the file from being read
+/// @param meta the valid meta page with the newest transaction
+/// @param databaseBytes the file size without the trailer
+/// @param findings layout problems that do not prevent reading the file
 public record BoltFile(
         MetaPage meta, long databaseBytes, boolean trailerPresent, List<Corruption> findings) {
 
@@ -35,13 +35,13 @@ public record BoltFile(
             throw new SnapshotException(
                     Kind.META_INVALID,
                     meta.offset(),
-                    "the meta page has a sound checksum but " + contradiction.get());
+                    "the meta page has a valid checksum but an " + contradiction.get());
         }
         if (bytes.length() < meta.usedBytes()) {
             throw new SnapshotException(
                     Kind.TRUNCATED,
                     bytes.length(),
-                    "%d bytes of at least %d: %d pages of %d bytes"
+                    "the file has %d bytes, expected at least %d (%d pages of %d bytes)"
                             .formatted(
                                     bytes.length(),
                                     meta.usedBytes(),
@@ -57,10 +57,11 @@ public record BoltFile(
         return new BoltFile(meta, databaseBytes, trailer, List.copyOf(findings));
     }
 
-    /// Offset of a meta page that can be trusted to exist: page 0, else page 1 of each page size.
+    /// Returns the offset of a valid meta page. Tries page 0, then page 1 for each possible page
+    /// size.
     private static long firstMetaProbe(FileBytes bytes) throws SnapshotException {
         if (bytes.length() == 0) {
-            throw new SnapshotException(Kind.EMPTY, 0, "the file has no bytes");
+            throw new SnapshotException(Kind.EMPTY, 0, "the file is empty");
         }
         if (MetaPage.problem(bytes, 0).isEmpty()) {
             return 0;
@@ -71,7 +72,7 @@ public record BoltFile(
                 return size;
             }
         }
-        throw unrecognised(bytes);
+        throw unrecognized(bytes);
     }
 
     private static MetaPage newestMeta(FileBytes bytes, long firstPage) {
@@ -86,7 +87,7 @@ public record BoltFile(
         return Long.compareUnsigned(second.transaction(), first.transaction()) > 0 ? second : first;
     }
 
-    /// bbolt is content with one valid meta page; a member sends two.
+    /// Checks both meta pages. bbolt needs only one, but a member always sends two valid ones.
     private static List<Corruption> metaFindings(FileBytes bytes, MetaPage meta) {
         var findings = new ArrayList<Corruption>();
         for (long page = 0; page < PageLayout.FIRST_PAGE; page++) {
@@ -109,8 +110,8 @@ public record BoltFile(
         return findings;
     }
 
-    /// A streamed database ends with its last page in use; one copied from a data directory may go
-    /// on, in whole pages.
+    /// A streamed database ends at its last used page. One copied from a data directory may have
+    /// additional whole pages.
     private static void endFinding(
             FileBytes bytes, MetaPage meta, boolean trailer, List<Corruption> findings) {
         long beyond = bytes.length() - meta.usedBytes();
@@ -122,30 +123,32 @@ public record BoltFile(
                     new Corruption(
                             Kind.TRUNCATED,
                             bytes.length(),
-                            "%d bytes of the trailer's %d".formatted(beyond, TRAILER_BYTES)));
+                            "the trailer has only %d of %d bytes"
+                                    .formatted(beyond, TRAILER_BYTES)));
             return;
         }
         findings.add(
                 new Corruption(
                         Kind.TRAILING_BYTES,
                         meta.usedBytes(),
-                        "%d bytes after the last page, neither trailer nor pages"
+                        "%d extra bytes after the last page that are neither a trailer nor whole pages"
                                 .formatted(beyond)));
     }
 
-    private static SnapshotException unrecognised(FileBytes bytes) {
+    private static SnapshotException unrecognized(FileBytes bytes) {
         if (bytes.length() < META_MAGIC + Integer.BYTES) {
             return new SnapshotException(
                     Kind.NOT_A_SNAPSHOT,
                     0,
-                    "%d bytes are too few for a snapshot".formatted(bytes.length()));
+                    "the file is too small for a snapshot (%d bytes)".formatted(bytes.length()));
         }
         long magic = bytes.unsignedInt(META_MAGIC);
         if (magic == MAGIC_REVERSED) {
             return new SnapshotException(
                     Kind.BIG_ENDIAN,
                     META_MAGIC,
-                    "written by a big-endian machine; only little-endian files are read");
+                    "the file was written on a big-endian machine; only little-endian files are"
+                            + " supported");
         }
         if (magic != MAGIC) {
             return new SnapshotException(Kind.NOT_A_SNAPSHOT, 0, looksLike(bytes));
@@ -159,24 +162,24 @@ public record BoltFile(
             return new SnapshotException(
                     Kind.FORMAT_UNSUPPORTED,
                     META_VERSION,
-                    "format version %d; only version %d is read".formatted(version, VERSION));
+                    "unsupported bbolt format version %d, expected %d".formatted(version, VERSION));
         }
         return new SnapshotException(
                 Kind.META_INVALID,
                 0,
                 "neither meta page is valid; page 0: "
-                        + MetaPage.problem(bytes, 0).orElse("no fault"));
+                        + MetaPage.problem(bytes, 0).orElse("no error"));
     }
 
     private static String looksLike(FileBytes bytes) {
         int first = bytes.unsignedByte(0) << 8 | bytes.unsignedByte(1);
         if (first == 0x1f8b) {
-            return "looks like gzip; unpack it first";
+            return "the file appears to be gzip-compressed; decompress it first";
         }
         if (bytes.unsignedInt(0) == 0xFD2FB528L) {
-            return "looks like zstd; unpack it first";
+            return "the file appears to be zstd-compressed; decompress it first";
         }
-        var shown = new StringBuilder("no meta page; the file begins with");
+        var shown = new StringBuilder("no bbolt meta page; the file starts with");
         for (int i = 0; i < SHOWN_BYTES; i++) {
             shown.append(" %02x".formatted(bytes.unsignedByte(i)));
         }

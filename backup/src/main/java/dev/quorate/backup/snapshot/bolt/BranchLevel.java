@@ -9,16 +9,16 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.util.ArrayList;
 
-/// One level of inner pages of a tree that is written from left to right.
+/// One level of branch pages in a tree that is written from left to right.
 ///
-/// bbolt merges an inner page that has a single child with its neighbour when it next touches it,
-/// and asserts that there is one (`node.go`, `rebalance`). So the last full page is held back, and
-/// gives a child to the one behind it where that has but one.
+/// When bbolt next modifies a branch page with a single child, it merges the page with a sibling
+/// and asserts that one exists (`node.go`, `rebalance`). The last full page is therefore held back,
+/// so that it can give a child to a final page that has only one.
 final class BranchLevel {
 
     private static final int CHILDREN_MIN = 2;
 
-    /// @param key the first one below the child
+    /// @param key the first key in the child's subtree
     record Child(byte[] key, long page) {}
 
     private static final class Page {
@@ -43,13 +43,13 @@ final class BranchLevel {
     private @Nullable Page held;
     private @Nullable BranchLevel above;
 
-    /// @param fillBytes what a page holds before the next is begun
+    /// @param fillBytes the size at which a new page is started
     BranchLevel(PageSink sink, int fillBytes) {
         this.sink = sink;
         this.fillBytes = fillBytes;
     }
 
-    /// Adds a child behind all others.
+    /// Appends a child.
     void add(Child child) throws IOException {
         if (open.children.size() >= CHILDREN_MIN && open.bytes + bytes(child) > fillBytes) {
             emitHeld();
@@ -59,9 +59,9 @@ final class BranchLevel {
         open.add(child);
     }
 
-    /// Writes what is left of this level and of those above.
+    /// Writes the remaining pages of this level and the levels above.
     ///
-    /// @return the page at the root
+    /// @return the root page
     long finish() throws IOException {
         if (held == null && above == null && open.children.size() == 1) {
             return open.children.getFirst().page();
@@ -79,7 +79,7 @@ final class BranchLevel {
         return above.finish();
     }
 
-    /// Gives the open page a second child, or its only child to the page before it.
+    /// Moves a second child to the open page, or moves its only child to the previous page.
     private void balance(Page before) {
         if (before.children.size() > CHILDREN_MIN) {
             var only = open.removeLast();

@@ -10,7 +10,7 @@ import static dev.quorate.backup.snapshot.bolt.PageLayout.PAGE_HEADER_BYTES;
 
 import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
 
-/// An inner page of a tree, with the child that comes next.
+/// A branch page, with a cursor over its children.
 final class BranchPage {
 
     private final FileBytes bytes;
@@ -39,7 +39,7 @@ final class BranchPage {
             throw new SnapshotException(
                     Kind.ELEMENT_OUT_OF_RANGE,
                     offset,
-                    "a branch of %d elements in %d bytes".formatted(count, end - offset));
+                    "invalid branch page: %d elements in %d bytes".formatted(count, end - offset));
         }
         for (int i = 0; i < count; i++) {
             long key = keyOffset(i);
@@ -51,14 +51,14 @@ final class BranchPage {
                 throw new SnapshotException(
                         Kind.ELEMENT_OUT_OF_RANGE,
                         elementOffset(i),
-                        "element %d of a branch: key of %d bytes at byte %d, page ends at %d"
+                        "invalid branch element %d: key of %d bytes at byte %d, page ends at %d"
                                 .formatted(i, keyLength, key, end));
             }
             if (i > 0 && bytes.compare(keyOffset(i - 1), keyLength(i - 1), key, keyLength) >= 0) {
                 throw new SnapshotException(
                         Kind.KEYS_OUT_OF_ORDER,
                         key,
-                        "key %d of a branch is not above the one before it".formatted(i));
+                        "branch key %d is not greater than the previous key".formatted(i));
             }
             previousEnd = key + keyLength;
         }
@@ -66,7 +66,7 @@ final class BranchPage {
         range.check(bytes, keyOffset(count - 1), keyLength(count - 1));
     }
 
-    /// Goes on to the next child, if there is one.
+    /// Advances to the next child, if there is one.
     boolean advance() {
         next++;
         return next <= count;
@@ -76,7 +76,7 @@ final class BranchPage {
         next = count;
     }
 
-    /// Goes to the child that holds a key, or would hold it.
+    /// Moves to the child that contains a key, or would contain it.
     void advanceTo(byte[] key) {
         var wanted = FileBytes.of(key);
         int low = 0;
@@ -93,12 +93,12 @@ final class BranchPage {
         next = low + 1;
     }
 
-    /// Page id of the child that [#advance] went to.
+    /// Returns the page ID of the current child.
     long child() {
         return bytes.longAt(childOffset());
     }
 
-    /// Where that page id is written.
+    /// Returns the file offset of that page ID.
     long childOffset() {
         return elementOffset(next - 1) + BRANCH_CHILD;
     }

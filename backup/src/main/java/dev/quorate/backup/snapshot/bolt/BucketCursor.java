@@ -1,7 +1,7 @@
 package dev.quorate.backup.snapshot.bolt;
 
-/// Goes over one bucket in key order, as bytes. The accessors speak of the record that [#next] went
-/// to.
+/// Iterates over the raw records of a bucket in key order. The accessors refer to the current
+/// record.
 public final class BucketCursor {
 
     private final FileBytes bytes;
@@ -17,12 +17,12 @@ public final class BucketCursor {
         this.leaf = tree.leaf();
     }
 
-    /// The bucket's own counter, which etcd leaves at 0.
+    /// Returns the bucket's sequence counter, which etcd leaves at 0.
     public long sequence() {
         return bucket.sequence();
     }
 
-    /// Goes on to the next record, if there is one.
+    /// Advances to the next record, if there is one.
     public boolean next() throws SnapshotException {
         try {
             index++;
@@ -38,7 +38,7 @@ public final class BucketCursor {
         }
     }
 
-    /// At most 32 KiB.
+    /// Returns the key, which is at most 32 KiB.
     public byte[] key() throws SnapshotException {
         return copy(leaf.keyOffset(index), leaf.keyLength(index));
     }
@@ -47,7 +47,7 @@ public final class BucketCursor {
         return leaf.valueLength(index);
     }
 
-    /// Ask [#valueLength] first where memory is short.
+    /// Copies the value. Check [#valueLength] first if memory is limited.
     public byte[] value() throws SnapshotException {
         return copy(leaf.valueOffset(index), leaf.valueLength(index));
     }

@@ -6,12 +6,11 @@ import static dev.quorate.backup.snapshot.bolt.PageLayout.BUCKET_SEQUENCE;
 
 import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
 
-/// Where a bucket's tree begins: on a page of its own, or inline, as a page image behind the
-/// header.
+/// The location of a bucket's tree: a root page, or an inline page image after the header.
 ///
-/// @param rootPage 0 when the bucket is inline
-/// @param headerOffset where that is written
-/// @param end of the page image; only for an inline bucket
+/// @param rootPage 0 if the bucket is inline
+/// @param headerOffset the file offset of the header
+/// @param end the end of the page image; only for an inline bucket
 public record BucketHeader(String name, long rootPage, long sequence, long headerOffset, long end) {
 
     private static final int SHOWN_CHARACTERS_MAX = 40;
@@ -27,7 +26,7 @@ public record BucketHeader(String name, long rootPage, long sequence, long heade
             throw new SnapshotException(
                     Kind.BUCKET_INVALID,
                     offset,
-                    "bucket %s has a header of %d bytes, not %d"
+                    "bucket %s has a header of %d bytes, expected %d"
                             .formatted(shown(name), length, BUCKET_HEADER_BYTES));
         }
         return new BucketHeader(
@@ -42,14 +41,14 @@ public record BucketHeader(String name, long rootPage, long sequence, long heade
         return rootPage == 0;
     }
 
-    /// Where an inline bucket's page image begins.
+    /// Returns the offset of an inline bucket's page image.
     long inlineOffset() {
         return headerOffset + BUCKET_HEADER_BYTES;
     }
 
-    /// The name for messages: a file may put anything into it.
+    /// Returns the name, sanitized for messages because it comes from an untrusted file.
     String shownName() {
-        return name.isEmpty() ? "list" : shown(name);
+        return name.isEmpty() ? "(root)" : shown(name);
     }
 
     private static String shown(String text) {

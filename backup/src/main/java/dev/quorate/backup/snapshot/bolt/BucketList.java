@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// The buckets that a file names, in key order. etcd has ten, and none inside another.
+/// The top-level buckets of a file, in key order. etcd has ten and does not nest them.
 public record BucketList(List<BucketHeader> headers) {
 
     private static final int BUCKETS_MAX = 1000;
@@ -25,7 +25,7 @@ public record BucketList(List<BucketHeader> headers) {
                             leaf.elementOffset(i),
                             leaf.isBucket(i)
                                     ? "more than %d buckets".formatted(BUCKETS_MAX)
-                                    : "the list of buckets holds something else");
+                                    : "the root bucket contains a record that is not a bucket");
                 }
                 headers.add(header(bytes, leaf, i));
             }

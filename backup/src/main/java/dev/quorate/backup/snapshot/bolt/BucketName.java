@@ -2,7 +2,7 @@ package dev.quorate.backup.snapshot.bolt;
 
 import java.util.List;
 
-/// etcd's buckets (`server/storage/schema/bucket.go`), the same in 3.4 to 3.7.
+/// The names of etcd's buckets (`server/storage/schema/bucket.go`), the same in 3.4 to 3.7.
 public final class BucketName {
 
     public static final String ALARM = "alarm";
@@ -16,7 +16,7 @@ public final class BucketName {
     public static final String MEMBERS_REMOVED = "members_removed";
     public static final String META = "meta";
 
-    /// What every etcd makes before it serves.
+    /// The buckets that every etcd version creates at startup.
     static final List<String> REQUIRED = List.of(AUTH, KEY, LEASE, MEMBERS, META);
 
     private BucketName() {}

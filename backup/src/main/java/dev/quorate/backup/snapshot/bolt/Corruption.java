@@ -1,26 +1,26 @@
 package dev.quorate.backup.snapshot.bolt;
 
-/// What is wrong with a snapshot file, and where.
+/// A problem in a snapshot file, with its location.
 ///
-/// @param offset of the first byte concerned, from the start of the file
-/// @param detail one line with the figures, without the file's name
+/// @param offset the file offset of the first affected byte
+/// @param detail a one-line description without the file name
 public record Corruption(Kind kind, long offset, String detail) {
 
-    /// What a finding says about the file as a whole.
+    /// The broad category of a finding.
     public enum Nature {
-        /// Bytes are missing at the end; the same snapshot, read again, may be whole.
+        /// The end of the file is missing. Reading the same snapshot again may succeed.
         TRUNCATED,
-        /// Bytes are there and wrong.
+        /// The content is invalid.
         CORRUPT,
-        /// Something else than a snapshot.
+        /// The file is not a snapshot.
         FOREIGN,
-        /// A snapshot that this reader does not read.
+        /// The file is a snapshot that this reader does not support.
         UNSUPPORTED,
-        /// Somebody wrote to the file while it was read.
+        /// The file was modified while it was being read.
         UNSTABLE
     }
 
-    /// The kinds of finding, one for each thing that a reader may want to tell apart.
+    /// The specific kinds of finding.
     public enum Kind {
         NOT_A_REGULAR_FILE(Nature.FOREIGN),
         NOT_A_SNAPSHOT(Nature.FOREIGN),
@@ -47,7 +47,7 @@ public record Corruption(Kind kind, long offset, String detail) {
         REVISIONS_OUT_OF_ORDER(Nature.CORRUPT),
         KEY_VALUE_INVALID(Nature.CORRUPT),
         RECORD_INVALID(Nature.CORRUPT),
-        /// The versions of a key do not follow from each other. etcd boots such a file.
+        /// A key's versions are inconsistent with each other. etcd still starts from such a file.
         HISTORY_INCONSISTENT(Nature.CORRUPT),
         CHANGED_WHILE_READ(Nature.UNSTABLE);
 

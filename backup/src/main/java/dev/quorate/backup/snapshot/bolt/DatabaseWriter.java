@@ -13,8 +13,8 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.TreeMap;
 
-/// Writes a bbolt file bucket by bucket, in one go from its first byte to its last. Equal records
-/// give equal bytes.
+/// Writes a bbolt file sequentially, bucket by bucket. The same records always produce the same
+/// bytes.
 public final class DatabaseWriter implements AutoCloseable {
 
     private final PageSink sink;
@@ -27,7 +27,7 @@ public final class DatabaseWriter implements AutoCloseable {
 
     /// Writes one bucket.
     ///
-    /// @param sequence the bucket's counter
+    /// @param sequence the bucket's sequence counter
     public void bucket(String name, long sequence, BucketContent content)
             throws IOException, InterruptedException {
         try (var tree = new TreeWriter(sink, 0)) {
@@ -36,11 +36,11 @@ public final class DatabaseWriter implements AutoCloseable {
         }
     }
 
-    /// Writes the list of buckets, an empty list of free pages, which saves etcd the search for
-    /// them at its first start, and both meta pages, as a member sends them: the even transaction
-    /// first, its predecessor second.
+    /// Writes the root bucket, an empty freelist and both meta pages. The freelist saves etcd a
+    /// scan for free pages at its first start. The meta pages are ordered as a member sends them:
+    /// the even transaction first, then its predecessor.
     ///
-    /// @param transaction of the file that this one follows
+    /// @param transaction the transaction ID of the base file
     public void finish(long transaction, long rootSequence) throws IOException {
         long root;
         try (var tree = new TreeWriter(sink, LEAF_FLAG_BUCKET)) {
@@ -86,7 +86,7 @@ public final class DatabaseWriter implements AutoCloseable {
         return bucket.getBytes(StandardCharsets.ISO_8859_1);
     }
 
-    /// Gives a bucket's records to a tree, in key order.
+    /// Adds a bucket's records to a tree, in key order.
     public interface BucketContent {
         void writeTo(TreeWriter tree) throws IOException, InterruptedException;
     }

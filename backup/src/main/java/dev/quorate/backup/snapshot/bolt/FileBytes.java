@@ -4,12 +4,12 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
-/// The mapped file, or other memory in its form, as numbers and byte ranges. Nothing in a file is
-/// sure to be aligned: inline pages begin anywhere.
+/// Reads numbers and byte ranges from a mapped file, or from other memory with the same layout. All
+/// reads are unaligned, because inline pages can start anywhere.
 ///
-/// Bulk work copies to the heap first. A file that is cut while it is mapped makes a plain read
-/// raise `InternalError`, which can be caught; the same fault inside the virtual machine's checksum
-/// code, run on the mapping itself, would end the process.
+/// Bulk operations copy to the heap first. If a mapped file is truncated, a plain read throws a
+/// catchable `InternalError`, but the same fault in the JVM's checksum intrinsics would crash the
+/// process.
 public final class FileBytes {
 
     private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
@@ -26,7 +26,7 @@ public final class FileBytes {
 
     private final MemorySegment segment;
 
-    /// Never read; written, so that nobody finds the reads superfluous and leaves them out.
+    /// Write-only. Prevents the JIT compiler from eliminating the reads in [#fetch].
     long fetched;
 
     public FileBytes(MemorySegment segment) {
@@ -61,8 +61,8 @@ public final class FileBytes {
         return segment.get(BIG_ENDIAN_LONG, offset);
     }
 
-    /// Brings a range into the processor's caches, all of it at once: who reads here and there in
-    /// it would wait for memory each time.
+    /// Prefetches a range into the CPU cache, so that later scattered reads do not each wait for
+    /// memory.
     void fetch(long from, long to) {
         long sum = 0;
         for (long at = from; at + Long.BYTES <= to; at += CACHE_LINE_BYTES) {
@@ -71,12 +71,12 @@ public final class FileBytes {
         fetched = sum;
     }
 
-    /// Orders two ranges as bbolt orders keys: by unsigned bytes, the shorter first.
+    /// Compares two ranges in bbolt's key order: by unsigned bytes, with a prefix first.
     int compare(long left, long leftLength, long right, long rightLength) {
         return compare(left, leftLength, this, right, rightLength);
     }
 
-    /// As above, the right one in other memory.
+    /// Compares a range with one in other memory.
     int compare(long left, long leftLength, FileBytes other, long right, long rightLength) {
         long common = Math.min(leftLength, rightLength);
         long at = 0;
@@ -110,15 +110,19 @@ public final class FileBytes {
         return target;
     }
 
-    /// The named failure for a fault in the mapping: the file was cut while it was read.
+    /// Converts a fault in the mapping, caused by truncation during the read, to a
+    /// [SnapshotException].
     ///
-    /// @throws InternalError the error itself, when it is something else
+    /// @throws InternalError the given error, if it has another cause
     public static SnapshotException cut(InternalError error) {
         var message = error.getMessage();
         if (message == null || !message.contains("unsafe memory access")) {
             throw error;
         }
         return new SnapshotException(
-                Corruption.Kind.CHANGED_WHILE_READ, 0, "the file was cut while it was read", error);
+                Corruption.Kind.CHANGED_WHILE_READ,
+                0,
+                "the file was truncated while it was being read",
+                error);
     }
 }

@@ -11,8 +11,7 @@ import static dev.quorate.backup.snapshot.bolt.PageLayout.PAGE_OVERFLOW;
 
 import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
 
-/// The list of free pages, where a file has one. On Linux etcd leaves it out, and what is not
-/// reachable is free.
+/// The list of free pages. On Linux etcd does not store it, and every unreachable page is free.
 final class Freelist {
 
     private final FileBytes bytes;
@@ -23,7 +22,7 @@ final class Freelist {
         this.meta = meta;
     }
 
-    /// Adds the list's own pages to those reached.
+    /// Marks the list's own pages as visited.
     void reach(OffHeapBitSet reached) throws SnapshotException {
         long page = meta.freelistPage();
         long offset = page * meta.pageBytes();
@@ -39,9 +38,9 @@ final class Freelist {
         }
     }
 
-    /// Every page is either free or reached, never both and never neither.
+    /// Checks that every page is either free or in use, and not both.
     ///
-    /// @param free an empty set that takes the free pages
+    /// @param free an empty set that receives the free pages
     void check(OffHeapBitSet reached, OffHeapBitSet free) throws SnapshotException {
         long offset = meta.freelistPage() * meta.pageBytes();
         long overflow = bytes.unsignedInt(offset + PAGE_OVERFLOW);
@@ -56,7 +55,7 @@ final class Freelist {
             throw new SnapshotException(
                     Kind.FREELIST_INVALID,
                     offset,
-                    "%s free pages in a list of %d bytes"
+                    "%s free pages do not fit in a freelist of %d bytes"
                             .formatted(Long.toUnsignedString(count), end - ids));
         }
         long previous = FIRST_PAGE - 1;
@@ -66,7 +65,7 @@ final class Freelist {
                 throw new SnapshotException(
                         Kind.FREELIST_INVALID,
                         at,
-                        "free page %s after %d: out of order, out of range or in use"
+                        "free page %s (after %d) is out of order, out of range or in use"
                                 .formatted(Long.toUnsignedString(id), previous));
             }
             free.add(id);

@@ -12,16 +12,16 @@ import static dev.quorate.backup.snapshot.bolt.PageLayout.PAGE_HEADER_BYTES;
 
 import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
 
-/// A leaf of a tree, checked when it is loaded: every element lies inside the page, none overlaps
-/// another, keys ascend and keep to the range that the parent gives. One object walks a whole tree.
+/// A leaf page, validated on load: the elements lie inside the page and do not overlap, and the
+/// keys ascend within the parent's range. One instance is reused for a whole tree.
 ///
-/// Elements that overlapped would let a small file ask for endless work, so bbolt's habit of
-/// writing data in element order is a rule here.
+/// Overlapping elements would let a small file cause unbounded work. bbolt always writes data in
+/// element order, so this class requires it.
 public final class LeafPage {
 
     private static final long LOW_HALF = 0xFFFF_FFFFL;
 
-    /// Of a large leaf the rest is read from its beginning to its end anyway.
+    /// The rest of a large leaf is read sequentially, so it needs no prefetch.
     private static final int FETCHED_BYTES_MAX = 16 * 1024;
 
     private final FileBytes bytes;
@@ -32,8 +32,8 @@ public final class LeafPage {
         this.bytes = bytes;
     }
 
-    /// @param end of the page and its overflow, or of the inline image
-    /// @param range of keys that the parent allows
+    /// @param end the end of the page including its overflow, or of the inline image
+    /// @param range the keys that the parent allows
     void load(long offset, long end, KeyRange range) throws SnapshotException {
         table = offset + PAGE_HEADER_BYTES;
         count = bytes.unsignedShort(offset + PAGE_COUNT);
@@ -42,7 +42,7 @@ public final class LeafPage {
             throw new SnapshotException(
                     Kind.ELEMENT_OUT_OF_RANGE,
                     offset,
-                    "a table of %d elements does not fit into %d bytes"
+                    "a table of %d elements does not fit in %d bytes"
                             .formatted(count, end - offset));
         }
         bytes.fetch(offset, Math.min(end, offset + FETCHED_BYTES_MAX));
@@ -51,7 +51,7 @@ public final class LeafPage {
         long previousLength = 0;
         for (int i = 0; i < count; i++) {
             long element = elementOffset(i);
-            // Its four numbers, two by two.
+            // Read the element's four 32-bit fields as two longs.
             long flagsAndPosition = bytes.longAt(element + LEAF_FLAGS);
             long lengths = bytes.longAt(element + LEAF_KEY_BYTES);
             long keyOffset = element + (flagsAndPosition >>> Integer.SIZE);
@@ -68,7 +68,7 @@ public final class LeafPage {
                 throw new SnapshotException(
                         Kind.KEYS_OUT_OF_ORDER,
                         keyOffset,
-                        "key %d of a leaf is not above the one before it".formatted(i));
+                        "leaf key %d is not greater than the previous key".formatted(i));
             }
             previousEnd = valueEnd;
             previousKey = keyOffset;
@@ -92,7 +92,7 @@ public final class LeafPage {
         return keyOffset(bytes, elementOffset(index));
     }
 
-    /// Where the key of an element lies, given where the element lies.
+    /// Returns the offset of an element's key, given the offset of the element.
     static long keyOffset(FileBytes bytes, long element) {
         return element + bytes.unsignedInt(element + LEAF_POSITION);
     }
@@ -114,7 +114,7 @@ public final class LeafPage {
     }
 
     private String describe(int index, long end) {
-        return "element %d of a leaf: type %d, key of %d bytes and value of %d at byte %d, page ends at %d"
+        return "invalid leaf element %d: type %d, key of %d bytes and value of %d bytes at byte %d, page ends at %d"
                 .formatted(
                         index,
                         bytes.unsignedInt(elementOffset(index) + LEAF_FLAGS),

@@ -22,11 +22,11 @@ import static dev.quorate.backup.snapshot.bolt.PageLayout.VERSION;
 
 import java.util.Optional;
 
-/// One of the two pages that say where a transaction's tree begins.
+/// One of the two meta pages, each of which points to the root of a transaction's tree.
 ///
-/// @param offset where the page lies in the file
-/// @param highWaterMark number of pages in use; higher page ids do not exist
-/// @param transaction the higher of the two is the file's state
+/// @param offset the page's file offset
+/// @param highWaterMark the number of pages in use; higher page IDs do not exist
+/// @param transaction the transaction ID; the page with the higher one is current
 public record MetaPage(
         long offset,
         long pageBytes,
@@ -39,7 +39,7 @@ public record MetaPage(
     private static final long FNV_OFFSET = 0xcbf29ce484222325L;
     private static final long FNV_PRIME = 0x100000001b3L;
 
-    /// Far above any file, low enough that page id times page size cannot overflow.
+    /// Far above any real file, but low enough that page ID × page size cannot overflow.
     private static final long PAGES_MAX = 1L << 40;
 
     static MetaPage read(FileBytes bytes, long offset) {
@@ -53,65 +53,67 @@ public record MetaPage(
                 bytes.longAt(offset + META_TRANSACTION));
     }
 
-    /// What bbolt would refuse, or nothing.
+    /// Returns the reason for which bbolt would reject the page, if any.
     static Optional<String> problem(FileBytes bytes, long offset) {
         if (offset + META_END > bytes.length()) {
-            return Optional.of("the file ends before it");
+            return Optional.of("the page is beyond the end of the file");
         }
         long magic = bytes.unsignedInt(offset + META_MAGIC);
         if (magic != MAGIC) {
-            return Optional.of("magic number is %08x, not %08x".formatted(magic, MAGIC));
+            return Optional.of("magic number is %08x, expected %08x".formatted(magic, MAGIC));
         }
         long version = bytes.unsignedInt(offset + META_VERSION);
         if (version != VERSION) {
-            return Optional.of("format version is %d, not %d".formatted(version, VERSION));
+            return Optional.of("format version is %d, expected %d".formatted(version, VERSION));
         }
         long stored = bytes.longAt(offset + META_CHECKSUM);
         long computed = checksum(bytes, offset);
         if (stored != computed) {
             return Optional.of(
-                    "checksum is %016x, its fields give %016x".formatted(stored, computed));
+                    "checksum mismatch: stored %016x, computed %016x".formatted(stored, computed));
         }
         return Optional.empty();
     }
 
-    /// What a sound checksum does not exclude: bbolt believes these fields and would fail later.
+    /// Checks for invalid fields that a valid checksum does not rule out. bbolt trusts them and
+    /// would fail later.
     Optional<String> contradiction() {
         if (pageBytes < PAGE_BYTES_MIN
                 || pageBytes > PAGE_BYTES_MAX
                 || Long.bitCount(pageBytes) != 1) {
-            return Optional.of("page size of %d bytes".formatted(pageBytes));
+            return Optional.of("invalid page size (%d bytes)".formatted(pageBytes));
         }
         if (highWaterMark <= FIRST_PAGE || highWaterMark > PAGES_MAX) {
-            return Optional.of("%s pages".formatted(Long.toUnsignedString(highWaterMark)));
+            return Optional.of(
+                    "invalid page count (%s)".formatted(Long.toUnsignedString(highWaterMark)));
         }
         if (rootPage < FIRST_PAGE || rootPage >= highWaterMark) {
             return Optional.of(
-                    "root page %s of %d pages"
+                    "invalid root page (%s of %d pages)"
                             .formatted(Long.toUnsignedString(rootPage), highWaterMark));
         }
         if (hasFreelist() && (freelistPage < FIRST_PAGE || freelistPage >= highWaterMark)) {
             return Optional.of(
-                    "freelist page %s of %d pages"
+                    "invalid freelist page (%s of %d pages)"
                             .formatted(Long.toUnsignedString(freelistPage), highWaterMark));
         }
         return Optional.empty();
     }
 
-    /// The page's own header, which bbolt does not look at.
+    /// Checks the page header, which bbolt ignores.
     Optional<String> headerProblem(FileBytes bytes, long page) {
         long id = bytes.longAt(offset + PAGE_ID);
         int flags = bytes.unsignedShort(offset + PAGE_FLAGS);
         return id == page && flags == FLAG_META
                 ? Optional.empty()
-                : Optional.of("page header says page %d, type 0x%x".formatted(id, flags));
+                : Optional.of("invalid page header (page %d, type 0x%x)".formatted(id, flags));
     }
 
     boolean hasFreelist() {
         return freelistPage != NO_FREELIST;
     }
 
-    /// Bytes of the pages in use.
+    /// Returns the size of the pages in use.
     public long usedBytes() {
         return highWaterMark * pageBytes;
     }

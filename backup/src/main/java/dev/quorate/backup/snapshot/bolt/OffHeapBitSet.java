@@ -1,10 +1,12 @@
 package dev.quorate.backup.snapshot.bolt;
 
+import dev.quorate.Text;
+
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 
-/// A set of numbers from 0, one bit each, outside the heap.
+/// An off-heap set of non-negative numbers, with one bit per number.
 public final class OffHeapBitSet {
 
     private final MemorySegment words;
@@ -18,13 +20,13 @@ public final class OffHeapBitSet {
             throw new SnapshotException(
                     Corruption.Kind.MEMORY_EXHAUSTED,
                     0,
-                    "a set of %d numbers needs %d bytes of memory outside the heap"
-                            .formatted(numbers, wordCount * Long.BYTES),
+                    "cannot allocate a set of %d numbers: it needs %s of off-heap memory"
+                            .formatted(numbers, Text.size(wordCount * Long.BYTES)),
                     e);
         }
     }
 
-    /// Whether the number was not yet in the set.
+    /// Adds a number and returns whether it was absent.
     public boolean add(long number) {
         long index = number / Long.SIZE;
         empty = false;

@@ -1,7 +1,7 @@
 package dev.quorate.backup.snapshot.bolt;
 
-/// Where things lie in a bbolt file, version 2 (`internal/common/{page,meta,inode,bucket}.go`,
-/// bbolt 1.3 to 1.5). Offsets and sizes are in bytes; numbers are little-endian.
+/// The layout of a bbolt file, version 2 (`internal/common/{page,meta,inode,bucket}.go`, bbolt 1.3
+/// to 1.5). Offsets and sizes are in bytes; numbers are little-endian.
 public final class PageLayout {
 
     public static final int PAGE_BYTES_MIN = 1024;
@@ -22,7 +22,7 @@ public final class PageLayout {
     static final long MAGIC_REVERSED = 0xEDDA0CEDL;
     static final long VERSION = 2;
 
-    /// Offsets within a meta page, page header included.
+    /// Offsets within a meta page, including the page header.
     static final int META_MAGIC = 16;
 
     static final int META_VERSION = 20;
@@ -36,10 +36,10 @@ public final class PageLayout {
     static final int META_CHECKSUM = 72;
     static final int META_END = 80;
 
-    /// In place of a freelist's page id: there is none, and what is not reachable is free.
+    /// The freelist page ID if there is no freelist. Every unreachable page is then free.
     static final long NO_FREELIST = -1L;
 
-    /// In place of a freelist's count: the first of the numbers that follow is the count.
+    /// The freelist count that means that the real count is the first number in the list.
     static final int FREELIST_COUNT_FOLLOWS = 0xFFFF;
 
     /// The first page that is not a meta page.
@@ -59,16 +59,16 @@ public final class PageLayout {
     static final int BUCKET_ROOT_PAGE = 0;
     static final int BUCKET_SEQUENCE = 8;
 
-    /// bbolt's own limit for keys (`MaxKeySize`).
+    /// bbolt's key size limit (`MaxKeySize`).
     static final int KEY_BYTES_MAX = 32 * 1024;
 
-    /// A tree of etcd is three or four levels deep; bbolt cannot make one of 32.
+    /// etcd's trees have three or four levels, and bbolt cannot build one with 32.
     static final int DEPTH_MAX = 32;
 
-    /// The sha256 that a member sends after the last byte of the database.
+    /// The size of the SHA-256 that a member sends after the database.
     public static final int TRAILER_BYTES = 32;
 
-    /// etcd tells by `size % 512` whether a file ends with a trailer.
+    /// etcd detects a trailer by `size % 512`.
     static final int SECTOR_BYTES = 512;
 
     private PageLayout() {}

@@ -10,8 +10,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 
-/// Writes pages one after the other, through a buffer outside the heap. The two meta pages come
-/// last, over the room that was left for them.
+/// Writes pages sequentially through an off-heap buffer. The two meta pages are written last, into
+/// the space reserved for them.
 final class PageSink implements AutoCloseable {
 
     private static final int BUFFER_BYTES = 1024 * 1024;
@@ -40,15 +40,15 @@ final class PageSink implements AutoCloseable {
         return pageBytes;
     }
 
-    /// Leaves room for the meta pages.
+    /// Reserves space for the meta pages.
     void start() throws IOException {
         zeros(FIRST_PAGE * pageBytes);
     }
 
-    /// Begins a page, and as many more as its bytes need.
+    /// Starts a page, with as many overflow pages as it needs.
     ///
-    /// @param bytes with the page header
-    /// @return the page's id
+    /// @param bytes the size including the page header
+    /// @return the page ID
     long begin(int flags, int count, long bytes) throws IOException {
         long page = nextPage();
         putLong(page);
@@ -58,12 +58,12 @@ final class PageSink implements AutoCloseable {
         return page;
     }
 
-    /// Fills up the last page that was begun.
+    /// Pads the current page with zeros.
     void end() throws IOException {
         zeros((pageBytes - (flushed + filled) % pageBytes) % pageBytes);
     }
 
-    /// The id that the next page gets: the number of pages so far.
+    /// Returns the ID of the next page, which is the number of pages so far.
     long nextPage() {
         return (flushed + filled) / pageBytes;
     }
@@ -102,7 +102,7 @@ final class PageSink implements AutoCloseable {
         }
     }
 
-    /// Writes what is still in the buffer, then a meta page where it belongs.
+    /// Flushes the buffer and writes a meta page at its position.
     void meta(long page, byte[] bytes) throws IOException {
         flush();
         write(ByteBuffer.wrap(bytes), page * pageBytes);

@@ -8,11 +8,11 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.Iterator;
 
-/// Copies a bucket's records and puts others among them; one with the same key takes the place of
-/// the copied one.
+/// Copies a bucket's records and merges in additional ones. An added record replaces a copied one
+/// with the same key.
 public final class RecordMerge {
 
-    /// One record to be put among those copied.
+    /// A record to merge in.
     public record Added(byte[] key, byte[] value) {}
 
     private final FileBytes bytes;
@@ -39,7 +39,7 @@ public final class RecordMerge {
                     throw new SnapshotException(
                             Kind.BUCKET_INVALID,
                             leaf.elementOffset(i),
-                            "a bucket inside another; etcd makes none");
+                            "nested bucket, which etcd never creates");
                 }
                 copy(leaf, i, target);
             }

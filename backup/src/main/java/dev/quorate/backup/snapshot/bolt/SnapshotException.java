@@ -2,7 +2,7 @@ package dev.quorate.backup.snapshot.bolt;
 
 import java.io.IOException;
 
-/// A snapshot file cannot be read on; the finding says why and where.
+/// Thrown if a snapshot file cannot be read. The finding gives the cause and location.
 public final class SnapshotException extends IOException {
 
     private final Corruption finding;

@@ -1,10 +1,10 @@
 package dev.quorate.backup.snapshot.bolt;
 
-/// Whether a file without a trailer can be sound.
+/// Specifies whether verification requires the SHA-256 trailer.
 public enum TrailerRule {
-    /// For a file that a member streamed: without its trailer it is not whole.
+    /// For a snapshot streamed from a member, which is incomplete without its trailer.
     REQUIRED,
-    /// For a database copied from a data directory, which has none. A trailer that is there must be
-    /// right.
+    /// For a database copied from a data directory, which has no trailer. If one is present, it
+    /// must match.
     OPTIONAL
 }

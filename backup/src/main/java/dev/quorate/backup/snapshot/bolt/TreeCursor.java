@@ -13,9 +13,9 @@ import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
 
 import java.util.ArrayDeque;
 
-/// Goes over the leaves of one bucket in key order and checks every page on the way, whoever asks
-/// for it: a page id out of range, a page reached twice, a depth that no tree has. So no file can
-/// make it run for ever, and one pass costs time in proportion to the pages reached.
+/// Iterates over a bucket's leaves in key order. It always rejects page IDs out of range, pages
+/// reached twice and impossible depths, so a pass over any file terminates in time proportional to
+/// the pages visited.
 public final class TreeCursor {
 
     private final FileBytes bytes;
@@ -57,7 +57,7 @@ public final class TreeCursor {
         return false;
     }
 
-    /// Loads the last leaf instead of the first; checks only the pages on the way to it.
+    /// Starts at the last leaf instead of the first. Checks only the pages on the path to it.
     public void last() throws SnapshotException {
         started = true;
         if (bucket.inline()) {
@@ -72,8 +72,8 @@ public final class TreeCursor {
         }
     }
 
-    /// Loads the leaf where a key is, or would be, instead of the first; checks only the pages on
-    /// the way to it.
+    /// Starts at the leaf that contains a key, or would contain it. Checks only the pages on the
+    /// path to it.
     public void seek(byte[] key) throws SnapshotException {
         started = true;
         if (bucket.inline()) {
@@ -92,7 +92,7 @@ public final class TreeCursor {
         return leaf;
     }
 
-    /// Loads a page as the current leaf, or puts it on the stack of branches.
+    /// Loads a page as the current leaf, or pushes it on the stack of branches.
     ///
     /// @return whether it is a leaf
     private boolean enter(long page, long referrer, KeyRange range) throws SnapshotException {
@@ -100,7 +100,7 @@ public final class TreeCursor {
             throw new SnapshotException(
                     Kind.PAGE_OUT_OF_RANGE,
                     referrer,
-                    "bucket %s names page %s of %d"
+                    "bucket %s refers to page %s, but the database has %d pages"
                             .formatted(
                                     bucket.shownName(),
                                     Long.toUnsignedString(page),
@@ -114,14 +114,14 @@ public final class TreeCursor {
             throw new SnapshotException(
                     Kind.PAGE_HEADER_INVALID,
                     offset,
-                    "page %d of bucket %s says it is page %s, type 0x%x"
+                    "page %d of bucket %s has an invalid header (page %s, type 0x%x)"
                             .formatted(page, bucket.shownName(), Long.toUnsignedString(id), flags));
         }
         if (page + overflow >= meta.highWaterMark()) {
             throw new SnapshotException(
                     Kind.PAGE_OUT_OF_RANGE,
                     offset + PAGE_OVERFLOW,
-                    "page %d goes on over %d more pages of %d"
+                    "page %d has %d overflow pages, but the database has %d pages"
                             .formatted(page, overflow, meta.highWaterMark()));
         }
         markReached(page, overflow, referrer);
@@ -132,7 +132,9 @@ public final class TreeCursor {
         }
         if (branches.size() == DEPTH_MAX) {
             throw new SnapshotException(
-                    Kind.TREE_TOO_DEEP, offset, "more than %d levels".formatted(DEPTH_MAX));
+                    Kind.TREE_TOO_DEEP,
+                    offset,
+                    "the tree has more than %d levels".formatted(DEPTH_MAX));
         }
         branches.addLast(BranchPage.load(bytes, offset, end, range));
         return false;
@@ -144,13 +146,13 @@ public final class TreeCursor {
                 throw new SnapshotException(
                         Kind.PAGE_REACHED_TWICE,
                         referrer,
-                        "page %d belongs to two places; the second is in bucket %s"
+                        "page %d is referenced twice, the second time from bucket %s"
                                 .formatted(each, bucket.shownName()));
             }
         }
     }
 
-    /// An inline image has a page's header without a meaning of its own, apart from its count.
+    /// Loads an inline image. It has a page header, of which only the count is meaningful.
     private void loadInline() throws SnapshotException {
         long offset = bucket.inlineOffset();
         if (bucket.end() - offset < PAGE_HEADER_BYTES
@@ -158,7 +160,7 @@ public final class TreeCursor {
             throw new SnapshotException(
                     Kind.BUCKET_INVALID,
                     offset,
-                    "bucket %s is inline but holds no leaf page".formatted(bucket.shownName()));
+                    "inline bucket %s contains no leaf page".formatted(bucket.shownName()));
         }
         leaf.load(offset, bucket.end(), KeyRange.ALL);
     }

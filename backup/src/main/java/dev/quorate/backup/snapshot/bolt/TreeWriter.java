@@ -15,22 +15,22 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/// Writes one bucket's tree from records that come in key order, a leaf at a time and each page
-/// once. What it holds is one leaf and a few inner pages, whatever the number of records.
+/// Writes a bucket's tree from records in key order, writing each page once. It buffers one leaf
+/// and a few branch pages, regardless of the number of records.
 public final class TreeWriter implements AutoCloseable {
 
-    /// The part of a page that is filled, in hundredths. Entries are only ever added behind the
-    /// last, so room to grow is of no use; a little lets small records change in place.
-    private static final int FILL_HUNDREDTHS = 95;
+    /// The page fill factor in percent. Entries are only appended, so pages need no room to grow. A
+    /// little room lets small records change in place.
+    private static final int FILL_PERCENT = 95;
 
-    /// A leaf may go on over so many pages: of one page for each record, those of some KiB would
-    /// leave half empty.
+    /// The maximum number of pages per leaf. With single-page leaves, records of a few KiB would
+    /// leave pages half empty.
     private static final int LEAF_PAGES_MAX = 4;
 
-    /// How much of its room a leaf fills before it leaves the next record to another.
-    private static final int ENOUGH_HUNDREDTHS = 85;
+    /// The fill level in percent above which a leaf is closed rather than extended by another page.
+    private static final int FULL_ENOUGH_PERCENT = 85;
 
-    /// bbolt keeps a bucket inside its parent up to this part of a page (`maxInlineBucketSize`).
+    /// bbolt inlines a bucket of up to 1/4 of a page (`maxInlineBucketSize`).
     private static final int INLINE_PARTS = 4;
 
     private static final int RECORD_BYTES_MIN = ELEMENT_BYTES + 1;
@@ -48,11 +48,11 @@ public final class TreeWriter implements AutoCloseable {
     private int dataLength;
     private boolean leafWritten;
 
-    /// @param recordFlags of every record: [PageLayout#LEAF_FLAG_BUCKET] or 0
+    /// @param recordFlags the flags of every record: [PageLayout#LEAF_FLAG_BUCKET] or 0
     TreeWriter(PageSink sink, int recordFlags) {
         this.sink = sink;
         this.recordFlags = recordFlags;
-        fillBytes = sink.pageBytes() * FILL_HUNDREDTHS / 100;
+        fillBytes = sink.pageBytes() * FILL_PERCENT / 100;
         branches = new BranchLevel(sink, fillBytes);
         data = arena.allocate((long) LEAF_PAGES_MAX * fillBytes);
         dataBytes = new FileBytes(data);
@@ -83,18 +83,19 @@ public final class TreeWriter implements AutoCloseable {
         add(FileBytes.of(record.array()), 0, key.length, value.length);
     }
 
-    /// Writes what is left.
+    /// Writes the remaining records.
     ///
-    /// @return the bucket as its parent stores it: header, and page image where it is small
+    /// @return the bucket's value in its parent: the header, followed by a page image if it is
+    ///   inline
     byte[] finish(long sequence) throws IOException {
         return leafWritten || leafBytes() > sink.pageBytes() / INLINE_PARTS
                 ? header(finishTree(), sequence, 0).array()
                 : inline(sequence);
     }
 
-    /// Writes what is left, as a tree with pages of its own.
+    /// Writes the remaining records, never inline.
     ///
-    /// @return the page at the root
+    /// @return the root page
     long finishTree() throws IOException {
         if (count > 0 || !leafWritten) {
             emitLeaf();
@@ -111,7 +112,7 @@ public final class TreeWriter implements AutoCloseable {
         long extended = leafBytes() + ELEMENT_BYTES + recordBytes;
         long room = (long) Math.ceilDiv(leafBytes(), sink.pageBytes()) * fillBytes;
         return extended > data.byteSize()
-                || (extended > room && leafBytes() >= room * ENOUGH_HUNDREDTHS / 100);
+                || (extended > room && leafBytes() >= room * FULL_ENOUGH_PERCENT / 100);
     }
 
     private int leafBytes() {
@@ -135,7 +136,7 @@ public final class TreeWriter implements AutoCloseable {
         dataLength = 0;
     }
 
-    /// A record that does not fit into a leaf with others has as many pages of its own as it needs.
+    /// Writes a record that is too large for a shared leaf to its own pages.
     private void emitLarge(FileBytes source, long offset, int keyLength, long valueLength)
             throws IOException {
         long bytes = PAGE_HEADER_BYTES + ELEMENT_BYTES + keyLength + valueLength;

@@ -1,17 +1,20 @@
 package dev.quorate.backup.snapshot.mvcc;
 
+import dev.quorate.backup.snapshot.bolt.BoltBuckets;
+import dev.quorate.backup.snapshot.bolt.BucketName;
 import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
 import dev.quorate.backup.snapshot.bolt.FileBytes;
 import dev.quorate.backup.snapshot.bolt.LeafPage;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
 import dev.quorate.backup.snapshot.bolt.TreeCursor;
 
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 
-/// Goes over the entries of the `key` bucket in order of revision: each change of a key that the
-/// file still holds. The accessors speak of the entry that [#next] went to.
+/// Iterates over the `key` bucket in revision order, visiting every change that the file still
+/// contains. The accessors refer to the current entry.
 ///
-/// What etcd would not boot on, or not read back, ends the walk with a [SnapshotException].
+/// An entry that etcd could not load or read back causes a [SnapshotException].
 public final class EntryCursor extends Entry {
 
     private final FileBytes bytes;
@@ -33,7 +36,17 @@ public final class EntryCursor extends Entry {
         this.fields = new KeyValueFields(bytes);
     }
 
-    /// Goes on to the next entry, if there is one.
+    /// Opens a cursor over a file's `key` bucket, with its own set of visited pages.
+    public static EntryCursor open(BoltBuckets contents, Arena arena) throws SnapshotException {
+        var reached = contents.pageSet(arena);
+        var bucket =
+                contents.buckets(reached)
+                        .find(BucketName.KEY)
+                        .orElseThrow(() -> contents.missing(BucketName.KEY));
+        return new EntryCursor(contents.bytes(), contents.tree(reached, bucket));
+    }
+
+    /// Advances to the next entry, if there is one.
     public boolean next() throws SnapshotException {
         try {
             if (!nextName()) {
@@ -46,8 +59,8 @@ public final class EntryCursor extends Entry {
         }
     }
 
-    /// Goes on to the next entry without looking into it, for one who has done so before: it says
-    /// nothing of the key and its value.
+    /// Advances without decoding the `KeyValue`, for callers that have already validated it. The
+    /// key and value accessors are not valid afterward.
     public boolean nextName() throws SnapshotException {
         index++;
         while (index >= leaf.count()) {
@@ -60,7 +73,7 @@ public final class EntryCursor extends Entry {
         return true;
     }
 
-    /// Makes the first entry at or above a revision the next one.
+    /// Positions the cursor just before the first entry at or above a revision.
     public void seek(long revision) throws SnapshotException {
         var name = ByteBuffer.allocate(REVISION_BYTES).putLong(revision).put((byte) '_').array();
         tree.seek(name);
@@ -71,7 +84,7 @@ public final class EntryCursor extends Entry {
         }
     }
 
-    /// Goes to the last entry instead, if there is one.
+    /// Moves to the last entry, if there is one.
     public boolean last() throws SnapshotException {
         tree.last();
         index = leaf.count() - 1;
@@ -136,7 +149,7 @@ public final class EntryCursor extends Entry {
             throw new SnapshotException(
                     Kind.REVISION_KEY_INVALID,
                     revisionOffset,
-                    "an entry's name of %d bytes is not a revision".formatted(length));
+                    "invalid revision key of %d bytes".formatted(length));
         }
         long nextMain = bytes.bigEndianLong(revisionOffset);
         long nextSub = bytes.bigEndianLong(revisionOffset + Long.BYTES + 1);
@@ -144,13 +157,13 @@ public final class EntryCursor extends Entry {
             throw new SnapshotException(
                     Kind.REVISION_KEY_INVALID,
                     revisionOffset,
-                    "revision %d.%d".formatted(nextMain, nextSub));
+                    "invalid revision %d.%d".formatted(nextMain, nextSub));
         }
         if (nextMain < main || (nextMain == main && nextSub <= sub)) {
             throw new SnapshotException(
                     Kind.REVISIONS_OUT_OF_ORDER,
                     revisionOffset,
-                    "revision %d.%d after %d.%d".formatted(nextMain, nextSub, main, sub));
+                    "revision %d.%d follows %d.%d".formatted(nextMain, nextSub, main, sub));
         }
         main = nextMain;
         sub = nextSub;
@@ -163,8 +176,8 @@ public final class EntryCursor extends Entry {
             throw new SnapshotException(
                     Kind.KEY_VALUE_INVALID,
                     encodedOffset,
-                    "revision %d.%d %s: %s"
-                            .formatted(main, sub, tombstone ? "deletes" : "puts", fields));
+                    "invalid %3$s at revision %1$d.%2$d: %4$s"
+                            .formatted(main, sub, tombstone ? "tombstone" : "put", fields));
         }
     }
 }

@@ -2,10 +2,9 @@ package dev.quorate.backup.snapshot.mvcc;
 
 import java.io.IOException;
 
-/// All changes of a store in order of revision, as often as they are asked for.
+/// All changes to a store in revision order. It can be read any number of times.
 public interface EntryHistory {
 
-    /// Goes over the entries up to a revision. What it gives to the visitor holds until that
-    /// returns.
+    /// Visits the entries up to a revision. An entry is valid only until the visitor returns.
     void forEachUpTo(long revision, EntryVisitor visitor) throws IOException, InterruptedException;
 }

@@ -2,9 +2,9 @@ package dev.quorate.backup.snapshot.mvcc;
 
 import java.io.IOException;
 
-/// What is done with each entry of a history.
+/// Receives the entries of a history.
 public interface EntryVisitor {
 
-    /// @param entry to be read before this returns
+    /// @param entry valid only during this call
     void visit(Entry entry) throws IOException, InterruptedException;
 }

@@ -2,15 +2,13 @@ package dev.quorate.backup.snapshot.mvcc;
 
 import java.lang.foreign.MemorySegment;
 
-/// One change of one key, as etcd's watch reports it.
+/// A change to one key, as reported by an etcd watch.
 ///
-/// @param revision of the store after the change, which several events may share
-/// @param sub position among the changes of the same revision, from 0
-/// @param keyValue the event's `mvccpb.KeyValue` as etcd encodes it; of a deletion only the key
-///   counts
+/// @param revision the store's revision after the change; several events may share it
+/// @param sub the position within the revision, from 0
+/// @param keyValue the `mvccpb.KeyValue` as etcd encodes it; for a deletion only the key is used
 public record Event(long revision, long sub, Kind kind, MemorySegment keyValue) {
 
-    /// What became of the key.
     public enum Kind {
         PUT,
         DELETE

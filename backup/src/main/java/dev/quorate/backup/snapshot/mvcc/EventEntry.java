@@ -9,15 +9,15 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
-/// The entry that etcd stored when it made an event. One object, and its memory, serves all events
-/// of a log in turn.
+/// Converts an event to the entry that etcd stored for it. One instance and its buffer are reused
+/// for all events.
 final class EventEntry extends Entry implements AutoCloseable {
 
     private static final ValueLayout.OfLong BIG_ENDIAN_LONG =
             ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
     private static final long START_BYTES = 64 * 1024;
 
-    /// Far above what etcd takes; the limit of a request is 1.5 MiB by default.
+    /// Far above etcd's request limit, which is 1.5 MiB by default.
     private static final long EVENT_BYTES_MAX = 256L * 1024 * 1024;
 
     private static final int FIELD_KEY = 0x0a;
@@ -38,7 +38,7 @@ final class EventEntry extends Entry implements AutoCloseable {
         fields = new KeyValueFields(bytes);
     }
 
-    /// @throws RebuildException when etcd could not have made this event
+    /// @throws RebuildException if etcd could not have produced this event
     void load(Event event) throws RebuildException {
         var encoded = event.keyValue();
         main = event.revision();
@@ -46,7 +46,7 @@ final class EventEntry extends Entry implements AutoCloseable {
         tombstone = event.kind() == Event.Kind.DELETE;
         int name = nameLength();
         if (encoded.byteSize() > EVENT_BYTES_MAX) {
-            throw invalid("%d bytes".formatted(encoded.byteSize()));
+            throw invalid("too large (%d bytes)".formatted(encoded.byteSize()));
         }
         reserve(name + encoded.byteSize() + 1 + VARINT_BYTES_MAX);
         memory.set(BIG_ENDIAN_LONG, 0, main);
@@ -69,7 +69,7 @@ final class EventEntry extends Entry implements AutoCloseable {
         }
     }
 
-    /// A watch reports a deletion with its revision; what etcd stores is the key alone.
+    /// A watch reports a deletion with its revision, but etcd stores only the key.
     private void keepOnlyTheKey() throws RebuildException {
         if (fields.keyLength == 0
                 || fields.version != 0
@@ -105,8 +105,8 @@ final class EventEntry extends Entry implements AutoCloseable {
     private RebuildException invalid(String problem) {
         return new RebuildException(
                 Reason.EVENT_INVALID,
-                "the %s at revision %d.%d is no event of etcd: %s"
-                        .formatted(tombstone ? "deletion" : "put", main, sub, problem));
+                "invalid %s event at revision %d.%d: %s"
+                        .formatted(tombstone ? "delete" : "put", main, sub, problem));
     }
 
     @Override

@@ -2,19 +2,19 @@ package dev.quorate.backup.snapshot.mvcc;
 
 import java.io.IOException;
 
-/// A recorded change log: every change of the whole key space, in order, in whole revisions.
+/// A recorded change log, with every change to the key space in order and in whole revisions.
 ///
-/// It is read once or twice for one rebuild, and must be the same each time.
+/// A rebuild reads it once or twice, and it must return the same events each time.
 public interface EventSource {
 
-    /// For a rebuild that needs none.
+    /// An empty log, for a rebuild that needs no events.
     EventSource NONE = revision -> Cursor.EMPTY;
 
-    /// Opens the log where the changes after a revision begin. What comes first must be that
-    /// revision's successor; the reader checks this and every step after it.
+    /// Opens the log after a revision. The first event must have the next revision. The reader
+    /// checks this and the contiguity of all later events.
     Cursor after(long revision) throws IOException, InterruptedException;
 
-    /// One reading of the log, by one thread.
+    /// A single-threaded cursor over the log.
     interface Cursor extends AutoCloseable {
 
         Cursor EMPTY =
@@ -26,17 +26,17 @@ public interface EventSource {
 
                     @Override
                     public Event event() {
-                        throw new IllegalStateException("there is no event");
+                        throw new IllegalStateException("the log is empty");
                     }
 
                     @Override
                     public void close() {}
                 };
 
-        /// Goes on to the next event, if there is one.
+        /// Advances to the next event, if there is one.
         boolean next() throws IOException, InterruptedException;
 
-        /// The event that [#next] went to. Its bytes are only used until the next call of it.
+        /// Returns the current event. Its bytes are used only until the next call to [#next].
         Event event();
 
         @Override

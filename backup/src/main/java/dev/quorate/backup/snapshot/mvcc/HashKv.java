@@ -1,24 +1,25 @@
 package dev.quorate.backup.snapshot.mvcc;
 
-/// What a file says about etcd's `Maintenance.HashKV` at one revision and compact revision.
+/// The result of computing etcd's `Maintenance.HashKV` from a file, at one revision and compact
+/// revision.
 public sealed interface HashKv {
 
-    /// What a healthy member of the file's cluster answers.
+    /// The hash that a healthy member of the file's cluster returns.
     ///
-    /// @param value computed on demand
-    /// @param valueOfCompaction kept by the compaction at this very revision, which etcd 3.5.5 and
-    ///   later repeat for their last ten compactions. It differs from `value` only when no key is
-    ///   alive at the revision: a compaction counts the tombstones at its revision among what it
-    ///   keeps (`keyIndex.compact`), and its keep set is therefore never empty
+    /// @param value the hash that a member computes on demand
+    /// @param valueOfCompaction the hash cached by a compaction at exactly this revision, which
+    ///   etcd 3.5.5 and later return for their last ten compactions. It differs from `value` only
+    ///   if no key exists at the revision: a compaction counts the tombstones at its revision as
+    ///   kept (`keyIndex.compact`), so its keep set is never empty
     record Hash(long revision, long compactRevision, int value, int valueOfCompaction)
             implements HashKv {
 
-        /// Whether a member's answer to the same question is right.
+        /// Returns whether a member's hash for the same revisions matches.
         public boolean agreesWith(int answer) {
             return answer == value || answer == valueOfCompaction;
         }
     }
 
-    /// The file cannot say: what the question covers is not, or no longer, in it.
+    /// The hash cannot be computed, because the file does not contain the required history.
     record NotComparable(String reason) implements HashKv {}
 }

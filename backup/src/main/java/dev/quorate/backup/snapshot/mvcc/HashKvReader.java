@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.util.function.LongPredicate;
 
-/// Computes HashKV for any revision and compact revision. One pass where nothing is compacted; else
-/// one for the index of the newest entries and one for the sum.
+/// Computes HashKV for any revision and compact revision. It takes one pass without compaction, and
+/// otherwise one pass to index the newest entries and one to compute the hash.
 public final class HashKvReader {
 
     private final EntryHistory history;
@@ -18,10 +18,10 @@ public final class HashKvReader {
         this.seed = seed;
     }
 
-    /// The answer to a question that the history may or may not be able to answer.
+    /// Computes the hash, or explains why the history does not allow it.
     ///
-    /// @param lastRevision of the history
-    /// @param compacted revision up to which the history may be incomplete, -1 for none
+    /// @param lastRevision the history's last revision
+    /// @param compacted the revision up to which the history may be incomplete, or -1
     public HashKv answer(long revision, long compactRevision, long lastRevision, long compacted)
             throws IOException, InterruptedException {
         if (revision < 0 || revision > lastRevision) {
@@ -61,8 +61,9 @@ public final class HashKvReader {
                 sum(revision, compactRevision, entry -> false));
     }
 
-    /// With no key alive at the revision etcd leaves nothing out by rule (`kvHasher` looks at the
-    /// length of its keep set), so what counts is what a finished compaction leaves in the file.
+    /// Handles a revision at which no key exists. etcd then filters nothing (`kvHasher` checks the
+    /// length of its keep set), so the hash covers whatever a finished compaction leaves in the
+    /// file.
     public int hashWithoutLiveKeys(long revision, long compactRevision)
             throws IOException, InterruptedException {
         try (var arena = Arena.ofConfined()) {
@@ -71,7 +72,7 @@ public final class HashKvReader {
         }
     }
 
-    /// The numbers of the entries that are the newest of their keys at a revision, and puts.
+    /// Returns the positions of the puts that are the newest entry of their key at a revision.
     public OffHeapBitSet newestPuts(long revision, Arena arena)
             throws IOException, InterruptedException {
         try (var index = index(revision)) {
@@ -79,7 +80,7 @@ public final class HashKvReader {
         }
     }
 
-    /// @param kept which entries at or below the compact revision count, by their numbers
+    /// @param kept selects, by position, the included entries at or below the compact revision
     int sum(long revision, long compactRevision, LongPredicate kept)
             throws IOException, InterruptedException {
         var sum = new HashKvSum(compactRevision, kept);

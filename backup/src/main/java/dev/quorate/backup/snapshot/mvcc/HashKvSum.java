@@ -4,8 +4,9 @@ import dev.quorate.backup.snapshot.bolt.BucketName;
 
 import java.util.function.LongPredicate;
 
-/// etcd's HashKV, entry by entry (`server/storage/mvcc/hash.go` of 3.5 to 3.7, `mvcc/kvstore.go` of
-/// 3.4; the rule is the same in all): a CRC-32C over the bucket's name and every included entry.
+/// Computes etcd's HashKV incrementally: a CRC-32C over the bucket name and every included entry
+/// (`server/storage/mvcc/hash.go` in 3.5 to 3.7 and `mvcc/kvstore.go` in 3.4, which use the same
+/// rule).
 public final class HashKvSum {
 
     private final RangeChecksum checksum = new RangeChecksum();
@@ -13,15 +14,16 @@ public final class HashKvSum {
     private final LongPredicate kept;
     private long entries;
 
-    /// @param compactRevision 0 or less when nothing was ever compacted
-    /// @param kept which entries at or below the compact revision count, by their numbers from 1
+    /// @param compactRevision 0 or less if the store was never compacted
+    /// @param kept selects, by position from 1, the included entries at or below the compact
+    ///   revision
     public HashKvSum(long compactRevision, LongPredicate kept) {
         this.compactRevision = compactRevision;
         this.kept = kept;
         checksum.addText(BucketName.KEY);
     }
 
-    /// Adds the next entry. Entries come in order of revision, from the first.
+    /// Adds the next entry. All entries must be added, in revision order.
     public void add(Entry entry) {
         entries++;
         if (included(entry)) {
@@ -36,8 +38,8 @@ public final class HashKvSum {
         return checksum.value();
     }
 
-    /// A tombstone at the compact revision never counts: etcd before 3.4.34 and 3.5.16 deletes it,
-    /// later ones keep it, and all answer the same.
+    /// A tombstone at the compact revision is never included. etcd before 3.4.34 and 3.5.16 deletes
+    /// it and later versions keep it, but all return the same hash.
     private boolean included(Entry entry) {
         if (entry.main() > compactRevision) {
             return true;

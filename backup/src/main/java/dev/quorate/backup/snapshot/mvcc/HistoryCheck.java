@@ -7,11 +7,12 @@ import dev.quorate.backup.snapshot.mvcc.KeyIndex.Before;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Whether each key's history makes sense. Above the compact revision all of it is there: what
-/// deletes finds the key alive, and the first put after nothing is version 1. etcd does not look,
-/// so it is a warning.
+/// Checks that each key's history is consistent. The history above the compact revision is
+/// complete, so a deleted key must have existed and a new key must start at version 1. etcd does
+/// not check this, so violations are only warnings.
 ///
-/// Entries are noted by their place in the index's batch until the index knows what was before.
+/// Entries are buffered by their position in the index's batch until the index reports the key's
+/// previous state.
 public final class HistoryCheck implements KeyIndex.Observer {
 
     private static final int WARNINGS_MAX = 20;
@@ -23,7 +24,7 @@ public final class HistoryCheck implements KeyIndex.Observer {
     private final long[] created = new long[KeyIndex.BATCH];
     private final long[] offsets = new long[KeyIndex.BATCH];
     private final boolean[] tombstones = new boolean[KeyIndex.BATCH];
-    private final boolean[] passed = new boolean[KeyIndex.BATCH];
+    private final boolean[] skipped = new boolean[KeyIndex.BATCH];
     private final List<Corruption> warnings = new ArrayList<>();
 
     public HistoryCheck(long compactRevision) {
@@ -37,12 +38,12 @@ public final class HistoryCheck implements KeyIndex.Observer {
         created[place] = entry.createRevision();
         offsets[place] = entry.dataOffset();
         tombstones[place] = entry.tombstone();
-        passed[place] = entry.main() <= compactRevision || entry.bumpMark();
+        skipped[place] = entry.main() <= compactRevision || entry.bumpMark();
     }
 
     @Override
     public void found(int place, Before before) {
-        if (passed[place]) {
+        if (skipped[place]) {
             return;
         }
         boolean wasLive = before == Before.LIVE;
@@ -54,14 +55,14 @@ public final class HistoryCheck implements KeyIndex.Observer {
                     new Corruption(
                             Kind.HISTORY_INCONSISTENT,
                             offsets[place],
-                            "revision %d.%d %s, version %d, created %d, but the key was %s before"
+                            "inconsistent %3$s at revision %1$d.%2$d (version %4$d, created at %5$d): the key %6$s"
                                     .formatted(
                                             mains[place],
                                             subs[place],
-                                            tombstones[place] ? "deletes" : "puts",
+                                            tombstones[place] ? "delete" : "put",
                                             versions[place],
                                             created[place],
-                                            wasLive ? "alive" : "not alive")));
+                                            wasLive ? "already existed" : "did not exist")));
         }
     }
 

@@ -1,6 +1,6 @@
 package dev.quorate.backup.snapshot.mvcc;
 
-/// Two seeded sums over a user's key that share nothing but its bytes.
+/// Computes two independent seeded hashes of a user's key.
 public final class KeyHash {
 
     private static final long FACTOR_FIRST = 0x9E3779B97F4A7C15L;
@@ -16,7 +16,7 @@ public final class KeyHash {
         this.secondSeed = mix(seed ^ FACTOR_FIRST, FACTOR_SECOND);
     }
 
-    /// Sums up the key of an entry.
+    /// Hashes the key of an entry.
     public void of(Entry entry) {
         var bytes = entry.bytes();
         long length = entry.keyLength();
@@ -31,7 +31,8 @@ public final class KeyHash {
         }
         long rest = 0;
         if (at < end && length >= Long.BYTES) {
-            // Some bytes once more: with the length in the sum that hides no difference.
+            // This overlaps bytes that were already hashed, which is safe because the length is
+            // part of the hash.
             rest = bytes.longAt(end - Long.BYTES);
         } else {
             for (; at < end; at++) {

@@ -1,5 +1,6 @@
 package dev.quorate.backup.snapshot.mvcc;
 
+import dev.quorate.Text;
 import dev.quorate.backup.snapshot.bolt.Corruption;
 import dev.quorate.backup.snapshot.bolt.OffHeapBitSet;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
@@ -8,25 +9,25 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 
-/// For each key of the store the newest entry seen so far, by its place among those recorded: an
-/// open-addressing table outside the heap, 16 bytes a slot, at most three quarters full, so 21 to
-/// 43 bytes a key (half as much again while it grows).
+/// Maps each key to the position of its newest entry so far. It is an off-heap open-addressing
+/// table with 16-byte slots and a load factor of at most 3/4, so it uses 21 to 43 bytes per key
+/// (50% more while it grows).
 ///
-/// Keys are told apart by 83 bits of hash alone, since looking them up in the file is a walk
-/// through cold memory that takes longer than everything else. A file of a thousand million keys is
-/// misread with a probability below 10^-7, and nobody can prepare one: the hash is seeded.
+/// Keys are identified by an 83-bit hash alone, because reading them from the file would dominate
+/// the run time with cache misses. For a billion keys the collision probability is below 10^-7. The
+/// hash is seeded, so collisions cannot be crafted.
 public final class KeyIndex implements AutoCloseable {
 
-    /// What the index knew of a key before an entry was recorded.
+    /// A key's state before an entry was recorded.
     enum Before {
         UNKNOWN,
         LIVE,
         DELETED
     }
 
-    /// One who wants to know what the index knew before.
+    /// Receives each key's previous state.
     interface Observer {
-        /// @param place of the entry in its batch, below [#BATCH]
+        /// @param place the entry's position in its batch, below [#BATCH]
         void found(int place, Before before);
     }
 
@@ -35,13 +36,13 @@ public final class KeyIndex implements AutoCloseable {
     private static final long TOMBSTONE_BIT = 1L << ORDINAL_BITS;
     private static final int TAG_SHIFT = ORDINAL_BITS + 1;
 
-    /// A file of this size has fewer entries than can be counted here.
+    /// The largest file whose entries can all be numbered.
     public static final long FILE_BYTES_MAX = ORDINAL_MASK;
 
     private static final int SLOT_LONGS = 2;
     private static final long SLOTS_START = 1L << 10;
 
-    /// How many entries are looked up together.
+    /// The number of entries that are looked up together.
     static final int BATCH = 32;
 
     private final KeyHash keyHash;
@@ -57,22 +58,22 @@ public final class KeyIndex implements AutoCloseable {
     private boolean emptyKeyLive;
     private int waiting;
 
-    /// Never read; written, so that nobody finds the touches superfluous and leaves them out.
+    /// Write-only. Prevents the JIT compiler from eliminating the prefetching reads.
     long touched;
 
     KeyIndex(long seed) {
         this(seed, (_, _) -> {});
     }
 
-    /// @param observer that is told of each entry, a batch at a time, in their order
+    /// @param observer called for each entry in order, one batch at a time
     public KeyIndex(long seed, Observer observer) {
         this.observer = observer;
         this.keyHash = new KeyHash(seed);
         this.slots = arena.allocate(ValueLayout.JAVA_LONG, SLOTS_START * SLOT_LONGS);
     }
 
-    /// Makes an entry the newest one of its key. Entries come in order of revision; the first is
-    /// number 1.
+    /// Records an entry as the newest of its key. Entries must be in revision order and are
+    /// numbered from 1.
     public void record(Entry entry) throws SnapshotException {
         keyHash.of(entry);
         records++;
@@ -90,13 +91,13 @@ public final class KeyIndex implements AutoCloseable {
         }
     }
 
-    /// The place in its batch that the next entry to be recorded will have.
+    /// Returns the batch position of the next entry.
     public int place() {
         return waiting;
     }
 
-    /// Looks up what was recorded and not looked up yet. All places are touched before the first of
-    /// them is needed, so that the waits for memory fall together.
+    /// Processes the pending batch. All slots are prefetched first, so that their cache misses
+    /// overlap.
     public void settle() throws SnapshotException {
         for (int i = 0; i < waiting; i++) {
             touched ^= content(hashes[i] & mask);
@@ -119,7 +120,7 @@ public final class KeyIndex implements AutoCloseable {
         return before;
     }
 
-    /// The numbers of the entries that are the newest of their keys, and puts.
+    /// Returns the positions of the puts that are the newest entry of their key.
     public OffHeapBitSet newestPuts(Arena forSet) throws SnapshotException {
         settle();
         var newest = new OffHeapBitSet(forSet, records + 1);
@@ -132,13 +133,13 @@ public final class KeyIndex implements AutoCloseable {
         return newest;
     }
 
-    /// Number of keys whose newest entry is a put, the empty key of a bump mark included.
-    /// Everything must be settled, as for [#readable].
+    /// Returns the number of keys whose newest entry is a put, including the empty key of a bump
+    /// marker. Like [#readable], it requires [#settle] first.
     public long live() {
         return live;
     }
 
-    /// Number of keys that a client can read.
+    /// Returns the number of keys that a client can read.
     public long readable() {
         return emptyKeyLive ? live - 1 : live;
     }
@@ -184,8 +185,8 @@ public final class KeyIndex implements AutoCloseable {
             throw new SnapshotException(
                     Corruption.Kind.MEMORY_EXHAUSTED,
                     0,
-                    "an index of %d keys needs %d bytes of memory outside the heap"
-                            .formatted(keys, count * SLOT_LONGS * Long.BYTES),
+                    "cannot allocate an index of %d keys: it needs %s of off-heap memory"
+                            .formatted(keys, Text.size(count * SLOT_LONGS * Long.BYTES)),
                     e);
         }
     }
@@ -198,7 +199,7 @@ public final class KeyIndex implements AutoCloseable {
         set(slot, keyHash, content);
     }
 
-    /// The slot of a key, or the empty one where it belongs.
+    /// Returns a key's slot, or the empty slot where it belongs.
     private long find(long hash, long content) {
         long slot = hash & mask;
         for (long found = content(slot); found != 0; found = content(slot)) {

@@ -3,16 +3,16 @@ package dev.quorate.backup.snapshot.mvcc;
 import dev.quorate.backup.snapshot.bolt.FileBytes;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
 
-/// A key with its value, out of the bytes that etcd's watch and its store have for it.
+/// A decoded `mvccpb.KeyValue` from a watch event or a snapshot.
 ///
-/// @param createRevision 0 when it was deleted
-/// @param version the number of puts since the key came into being; 0 when it was deleted
-/// @param lease that the key hangs on, or 0
+/// @param createRevision 0 for a deletion
+/// @param version the number of puts since the key was created; 0 for a deletion
+/// @param lease the key's lease, or 0
 public record KeyValue(
         byte[] key, long createRevision, long modRevision, long version, byte[] value, long lease) {
 
-    /// @param encoded `mvccpb.KeyValue` of a put, or of a deletion
-    /// @throws SnapshotException when it is none
+    /// @param encoded the `mvccpb.KeyValue` of a put or deletion
+    /// @throws SnapshotException if it is malformed
     public static KeyValue decode(byte[] encoded) throws SnapshotException {
         var bytes = FileBytes.of(encoded);
         var fields = new KeyValueFields(bytes);

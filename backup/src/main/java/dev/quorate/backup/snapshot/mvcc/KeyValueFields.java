@@ -4,8 +4,8 @@ import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
 import dev.quorate.backup.snapshot.bolt.FileBytes;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
 
-/// The fields of etcd's `mvccpb.KeyValue`, which is what a revision stores. One object reads them
-/// all in turn; keys and values stay in the file.
+/// The fields of the `mvccpb.KeyValue` that etcd stores for a revision. One instance is reused for
+/// all entries, and keys and values are not copied.
 final class KeyValueFields {
 
     private final ProtobufReader reader;
@@ -44,7 +44,7 @@ final class KeyValueFields {
         }
     }
 
-    /// Whether there is nothing beside the key.
+    /// Returns whether only the key is set.
     boolean onlyKey() {
         return createRevision == 0
                 && modRevision == 0
@@ -53,7 +53,7 @@ final class KeyValueFields {
                 && lease == 0;
     }
 
-    /// Whether etcd can have put this at a revision.
+    /// Returns whether the fields are valid for a put at a revision.
     boolean soundPut(long main) {
         return keyLength > 0
                 && modRevision == main
@@ -62,7 +62,7 @@ final class KeyValueFields {
                 && version > 0;
     }
 
-    /// Takes the fields of a tombstone that was put together elsewhere.
+    /// Sets the fields to those of a tombstone with the key at the given location.
     void onlyKeyAt(long offset, long length) {
         keyOffset = offset;
         keyLength = length;
@@ -76,7 +76,7 @@ final class KeyValueFields {
 
     @Override
     public String toString() {
-        return "key of %d bytes, created %d, modified %d, version %d"
+        return "key of %d bytes, create revision %d, mod revision %d, version %d"
                 .formatted(keyLength, createRevision, modRevision, version);
     }
 }

@@ -1,5 +1,6 @@
 package dev.quorate.backup.snapshot.mvcc;
 
+import dev.quorate.Text;
 import dev.quorate.backup.snapshot.bolt.Corruption;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
 
@@ -7,14 +8,14 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 
-/// A map from numbers to numbers outside the heap: an open-addressing table, 16 bytes a slot, at
-/// most half full. The keys are taken as they are, so they had better be hashes.
+/// An off-heap map from longs to longs, using open addressing with 16-byte slots and a load factor
+/// of at most 1/2. Keys are not hashed again, so they should already be hashes.
 public final class LongTable implements AutoCloseable {
 
     private static final int SLOT_LONGS = 2;
     private static final long SLOTS_START = 1L << 10;
 
-    /// Marks an empty slot; a key that is 0 shares the slot of 1.
+    /// Marks an empty slot. Key 0 is stored as 1.
     private static final long EMPTY = 0;
 
     private Arena arena = Arena.ofConfined();
@@ -43,7 +44,7 @@ public final class LongTable implements AutoCloseable {
         }
     }
 
-    /// Changes the value of a key, where the key is known.
+    /// Changes the value of a key if it is present.
     public void replace(long key, long value) {
         long slot = find(key);
         if (at(slot, 0) != EMPTY) {
@@ -90,8 +91,8 @@ public final class LongTable implements AutoCloseable {
             throw new SnapshotException(
                     Corruption.Kind.MEMORY_EXHAUSTED,
                     0,
-                    "a table of %d numbers needs %d bytes of memory outside the heap"
-                            .formatted(size, count * SLOT_LONGS * Long.BYTES),
+                    "cannot allocate a table of %d entries: it needs %s of off-heap memory"
+                            .formatted(size, Text.size(count * SLOT_LONGS * Long.BYTES)),
                     e);
         }
     }
@@ -118,7 +119,7 @@ public final class LongTable implements AutoCloseable {
         slots.setAtIndex(ValueLayout.JAVA_LONG, slot * SLOT_LONGS + 1, value);
     }
 
-    /// What is done with each pair.
+    /// Receives each key and value.
     public interface Visitor {
         void visit(long key, long value) throws SnapshotException;
     }

@@ -4,11 +4,11 @@ import dev.quorate.backup.snapshot.mvcc.RebuildException.Reason;
 
 import java.io.IOException;
 
-/// The history that a base holds, and the events behind it. Every revision of etcd has at least one
-/// event, and the events of one revision are numbered from 0 (`server/storage/mvcc/kvstore_txn.go`
-/// of 3.5 to 3.7), so a hole shows itself.
+/// The history of a base snapshot, followed by later events. Gaps are detectable because every
+/// revision has at least one event and the events of a revision are numbered from 0
+/// (`server/storage/mvcc/kvstore_txn.go` in 3.5 to 3.7).
 ///
-/// @param baseRevision the base's own
+/// @param baseRevision the revision of the base snapshot
 public record MergedHistory(EntryHistory base, long baseRevision, EventSource events)
         implements EntryHistory {
 
@@ -56,12 +56,12 @@ public record MergedHistory(EntryHistory base, long baseRevision, EventSource ev
         if (!follows) {
             throw new RebuildException(
                     Reason.EVENTS_HOLE,
-                    "revision %d.%d follows %s: what was between them is missing, or out of order"
+                    "revision %d.%d follows %s: events are missing or out of order"
                             .formatted(
                                     event.revision(),
                                     event.sub(),
                                     nextSub == 0
-                                            ? "the base's revision " + main
+                                            ? "snapshot revision " + main
                                             : "%d.%d".formatted(main, nextSub - 1)));
         }
     }

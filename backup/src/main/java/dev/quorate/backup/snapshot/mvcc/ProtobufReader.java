@@ -4,8 +4,8 @@ import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
 import dev.quorate.backup.snapshot.bolt.FileBytes;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
 
-/// Reads one protobuf message field by field, inside its own bytes. It is as strict as etcd's own
-/// decoder (gogo, `mvccpb/kv.pb.go`) and lets unknown fields pass as that does, groups excepted.
+/// Reads a protobuf message in place, field by field. It is as strict as etcd's decoder (gogo,
+/// `mvccpb/kv.pb.go`) and also skips unknown fields, but it rejects groups.
 public final class ProtobufReader {
 
     static final int VARINT = 0;
@@ -13,7 +13,7 @@ public final class ProtobufReader {
     static final int BYTES = 2;
     static final int FIXED_32 = 5;
 
-    /// The bit of each byte that says that the number goes on.
+    /// The continuation bit of each varint byte.
     private static final long CONTINUED = 0x8080_8080_8080_8080L;
 
     private static final int VARINT_BITS_MAX = 63;
@@ -27,7 +27,7 @@ public final class ProtobufReader {
     private int wireType;
     private long length;
 
-    /// @param kind of finding for a message that cannot be read
+    /// @param kind the kind of finding for a malformed message
     public ProtobufReader(FileBytes bytes, Kind kind) {
         this.bytes = bytes;
         this.kind = kind;
@@ -38,7 +38,8 @@ public final class ProtobufReader {
         end = offset + messageLength;
     }
 
-    /// Goes on to the next field, if there is one. Its content must be taken before the next call.
+    /// Advances to the next field, if there is one. The caller must read or skip it before the next
+    /// call.
     public boolean next() throws SnapshotException {
         if (at == end) {
             return false;
@@ -48,7 +49,8 @@ public final class ProtobufReader {
         wireType = (int) (tag & 7);
         long number = tag >>> 3;
         if (number == 0 || number > FIELD_MAX) {
-            throw new SnapshotException(kind, start, "protobuf field %d".formatted(number));
+            throw new SnapshotException(
+                    kind, start, "invalid protobuf field number %d".formatted(number));
         }
         field = (int) number;
         return true;
@@ -58,13 +60,13 @@ public final class ProtobufReader {
         return field;
     }
 
-    /// A number in the current field.
+    /// Reads the current field as a varint.
     public long number() throws SnapshotException {
         require(VARINT);
         return varint();
     }
 
-    /// Offset of the bytes in the current field; [#length] gives their number.
+    /// Reads the current field as bytes and returns their offset. [#length] returns their length.
     public long bytes() throws SnapshotException {
         require(BYTES);
         return lengthDelimited();
@@ -82,7 +84,7 @@ public final class ProtobufReader {
             case FIXED_32 -> advance(Integer.BYTES);
             default ->
                     throw new SnapshotException(
-                            kind, at, "protobuf wire type %d".formatted(wireType));
+                            kind, at, "unsupported protobuf wire type %d".formatted(wireType));
         }
     }
 
@@ -91,7 +93,7 @@ public final class ProtobufReader {
             throw new SnapshotException(
                     kind,
                     at,
-                    "protobuf field %d has wire type %d, not %d"
+                    "protobuf field %d has wire type %d, expected %d"
                             .formatted(field, wireType, expected));
         }
     }
@@ -108,13 +110,14 @@ public final class ProtobufReader {
             throw new SnapshotException(
                     kind,
                     at,
-                    "protobuf field of %s bytes, %d are left"
+                    "protobuf field has %s bytes, but only %d remain"
                             .formatted(Long.toUnsignedString(count), end - at));
         }
         at += count;
     }
 
-    /// Most numbers are short and not at the very end: eight bytes are looked at in one go.
+    /// Reads eight bytes at once if possible. Most varints are short and not at the end of the
+    /// message.
     private long varint() throws SnapshotException {
         if (end - at >= Long.BYTES) {
             long word = bytes.longAt(at);
@@ -131,7 +134,7 @@ public final class ProtobufReader {
         return varintByBytes();
     }
 
-    /// Closes the gaps between the seven low bits of each byte.
+    /// Packs the low seven bits of each byte together.
     private static long joined(long sevens) {
         long pairs = (sevens & 0x007F_007F_007F_007FL) | ((sevens & 0x7F00_7F00_7F00_7F00L) >>> 1);
         long fours = (pairs & 0x3FFF_0000_3FFFL) | ((pairs & 0x3FFF_0000_3FFF_0000L) >>> 2);
@@ -142,7 +145,7 @@ public final class ProtobufReader {
         long value = 0;
         for (int shift = 0; shift <= VARINT_BITS_MAX; shift += 7) {
             if (at == end) {
-                throw new SnapshotException(kind, at, "protobuf number is cut off");
+                throw new SnapshotException(kind, at, "truncated protobuf varint");
             }
             int next = bytes.unsignedByte(at++);
             value |= (long) (next & 0x7F) << shift;
@@ -150,6 +153,6 @@ public final class ProtobufReader {
                 return value;
             }
         }
-        throw new SnapshotException(kind, at, "protobuf number of more than 64 bits");
+        throw new SnapshotException(kind, at, "protobuf varint exceeds 64 bits");
     }
 }

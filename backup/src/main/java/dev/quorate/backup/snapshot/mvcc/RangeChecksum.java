@@ -7,13 +7,13 @@ import org.jspecify.annotations.Nullable;
 import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 
-/// CRC-32C over ranges of the file, as etcd sums up keys and values. Ranges that touch are joined,
-/// so a leaf of which everything counts costs one update.
+/// Computes CRC-32C over ranges of a file, as etcd does over keys and values. Adjacent ranges are
+/// merged, so a fully included leaf takes one update.
 public final class RangeChecksum {
 
     private static final int CHUNK_BYTES = 64 * 1024;
 
-    /// That of CRC-32C, and x to the power of 8.
+    /// The CRC-32C polynomial, and x^8.
     private static final int POLYNOMIAL = 0x82F6_3B78;
 
     private static final int X_TO_THE_8TH = 1 << 23;
@@ -43,7 +43,7 @@ public final class RangeChecksum {
         end = to;
     }
 
-    /// Goes on as if all that the other one took up had been added here.
+    /// Appends everything that was added to another checksum.
     public void join(RangeChecksum next) {
         before = joined(value(), next.value(), next.length);
         length += next.length;
@@ -56,8 +56,8 @@ public final class RangeChecksum {
         return joined(before, (int) checksum.getValue(), lengthSinceJoin);
     }
 
-    /// The checksum of two parts from those of each: the first is moved on by as many zero bytes as
-    /// the second has, which in the field of polynomials is a product (zlib's `crc32_combine`).
+    /// Combines the checksums of two parts (zlib's `crc32_combine`). The first is shifted by as
+    /// many zero bytes as the second part has, which is a polynomial multiplication.
     private static int joined(int first, int second, long secondLength) {
         int moved = first;
         int power = X_TO_THE_8TH;
@@ -70,7 +70,7 @@ public final class RangeChecksum {
         return moved ^ second;
     }
 
-    /// Bits are in reverse order, as in the checksum.
+    /// Multiplies two polynomials in the checksum's reversed bit order.
     private static int product(int left, int right) {
         int product = 0;
         int shifted = right;
@@ -81,7 +81,7 @@ public final class RangeChecksum {
         return product;
     }
 
-    /// Takes up what was added so far; from now on its bytes may change.
+    /// Processes the pending range, after which its bytes may change.
     void flush() {
         while (source != null && start < end) {
             int part = (int) Math.min(CHUNK_BYTES, end - start);

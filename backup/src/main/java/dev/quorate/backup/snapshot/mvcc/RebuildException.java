@@ -2,22 +2,22 @@ package dev.quorate.backup.snapshot.mvcc;
 
 import java.io.IOException;
 
-/// A revision cannot be rebuilt from a base and its events. Nothing was written.
+/// Thrown if a revision cannot be rebuilt from a base snapshot and its events. No file was written.
 public final class RebuildException extends IOException {
 
-    /// What keeps it from being rebuilt.
+    /// The causes of a failed rebuild.
     public enum Reason {
-        /// The base was compacted after the wanted revision.
+        /// The base was compacted past the requested revision.
         COMPACTED,
-        /// The events end before the wanted revision.
+        /// The events end before the requested revision.
         EVENTS_END,
-        /// A revision, or part of one, is missing among the events.
+        /// A revision, or part of one, is missing from the events.
         EVENTS_HOLE,
-        /// An event is none that etcd makes.
+        /// An event is not one that etcd could produce.
         EVENT_INVALID,
-        /// The compaction asked for is older than the base's own, or newer than the revision.
+        /// The requested compaction is older than the base's, or newer than the requested revision.
         COMPACTION_OUT_OF_RANGE,
-        /// What was written does not read back as it should.
+        /// The written file failed verification.
         OUTPUT_UNSOUND
     }
 

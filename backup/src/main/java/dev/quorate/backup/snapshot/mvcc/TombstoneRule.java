@@ -1,9 +1,9 @@
 package dev.quorate.backup.snapshot.mvcc;
 
-/// What a compaction does with a deletion that was made at the very revision it compacts at.
+/// The handling of a tombstone at exactly the compact revision, which depends on the etcd version.
 public enum TombstoneRule {
-    /// It stays: etcd 3.4.34, 3.5.16 and all later ones.
+    /// Compaction keeps it: etcd 3.4.34, 3.5.16 and later.
     KEPT,
-    /// It goes: etcd up to 3.4.33 and 3.5.15.
+    /// Compaction removes it: etcd up to 3.4.33 and 3.5.15.
     DROPPED
 }

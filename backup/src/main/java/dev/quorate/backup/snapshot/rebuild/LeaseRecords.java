@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 
-/// Makes the lease bucket's records (`lease/leasepb/lease.proto`) of leases that have none. They
-/// begin their time anew, as all leases do when a member becomes leader.
+/// Generates `lease` bucket records (`lease/leasepb/lease.proto`) for leases that lack one. Their
+/// TTLs restart, as all TTLs do when a member becomes leader.
 final class LeaseRecords implements Iterator<Added> {
 
     private static final int ASSUMED_MAX = 1000;
@@ -18,15 +18,15 @@ final class LeaseRecords implements Iterator<Added> {
 
     private final long[] ids;
     private final LeaseTtls known;
-    private final long otherwiseSeconds;
+    private final long defaultSeconds;
     private final List<Long> assumed = new ArrayList<>();
     private int next;
 
-    /// @param ids in the order in which etcd stores them
-    LeaseRecords(long[] ids, LeaseTtls known, long otherwiseSeconds) {
+    /// @param ids in etcd's storage order
+    LeaseRecords(long[] ids, LeaseTtls known, long defaultSeconds) {
         this.ids = ids;
         this.known = known;
-        this.otherwiseSeconds = otherwiseSeconds;
+        this.defaultSeconds = defaultSeconds;
     }
 
     @Override
@@ -45,7 +45,7 @@ final class LeaseRecords implements Iterator<Added> {
         value.put((byte) FIELD_ID);
         putVarint(value, id);
         value.put((byte) FIELD_TTL);
-        putVarint(value, granted.orElse(otherwiseSeconds));
+        putVarint(value, granted.orElse(defaultSeconds));
         var key = ByteBuffer.allocate(Long.BYTES).putLong(id);
         var record = new byte[value.position()];
         value.get(0, record);

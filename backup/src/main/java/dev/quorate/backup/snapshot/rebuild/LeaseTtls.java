@@ -3,17 +3,17 @@ package dev.quorate.backup.snapshot.rebuild;
 import java.util.OptionalLong;
 import java.util.stream.LongStream;
 
-/// What is known of leases beside the history, which tells no more than on which of them keys hang.
+/// Provides lease information that the history lacks. The history records only each key's lease ID.
 public interface LeaseTtls {
 
-    /// Knows of no lease.
+    /// Provides no information.
     LeaseTtls UNKNOWN = leaseId -> OptionalLong.empty();
 
-    /// The time granted to a lease, in seconds, as far as somebody asked while it lived.
+    /// Returns a lease's granted TTL in seconds, if it was queried while the lease existed.
     OptionalLong grantedSeconds(long leaseId);
 
-    /// Leases that lived at the end of the history, whether keys hang on them or not. Their time
-    /// counts against that of an older record.
+    /// Returns the leases that existed at the end of the history, with or without keys. Their TTLs
+    /// override those in older records.
     default LongStream living() {
         return LongStream.empty();
     }

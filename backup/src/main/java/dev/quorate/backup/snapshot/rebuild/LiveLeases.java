@@ -8,11 +8,11 @@ import dev.quorate.backup.snapshot.mvcc.LongTable;
 
 import java.util.Arrays;
 
-/// The leases that keys hang on at the end of a history, outside the heap: 32 to 64 bytes a key
-/// that ever had one.
+/// Tracks the leases that have keys at the end of a history. It uses 32 to 64 bytes of off-heap
+/// memory for each key that ever had a lease.
 ///
-/// Keys are told apart by 64 bits of a seeded hash. Two of a million share one with a probability
-/// below 10^-7, and then a lease without keys may be written, or one record be missing.
+/// Keys are identified by a seeded 64-bit hash. For a million keys the collision probability is
+/// below 10^-7. A collision may add a lease without keys, or omit one lease record.
 final class LiveLeases implements AutoCloseable {
 
     private final long seed;
@@ -24,7 +24,7 @@ final class LiveLeases implements AutoCloseable {
         this.keyHash = new KeyHash(seed);
     }
 
-    /// Takes the next entry of the history.
+    /// Adds the next entry of the history.
     void add(Entry entry) throws SnapshotException {
         long lease = entry.tombstone() ? 0 : entry.lease();
         if (lease == 0 && leaseOfKey.isEmpty()) {
@@ -38,8 +38,8 @@ final class LiveLeases implements AutoCloseable {
         }
     }
 
-    /// The leases that a file has no record of, or one from before they were granted anew; in the
-    /// order in which etcd stores them.
+    /// Returns the leases that have no record in a file, or only one from an earlier grant, in
+    /// etcd's storage order.
     long[] missingIn(StateReader file, LeaseTtls known) throws SnapshotException {
         long[] living = known.living().sorted().toArray();
         try (var missing = new LongTable()) {
@@ -69,8 +69,8 @@ final class LiveLeases implements AutoCloseable {
         leaseOfKey.close();
     }
 
-    /// Clients may choose the ids of leases. Without the seed nobody finds many that fall on one
-    /// slot. No two ids give the same.
+    /// Hashes a lease ID without collisions. Clients can choose IDs, so the seed prevents them from
+    /// crafting many that share a slot.
     private long spread(long lease) {
         long mixed = lease ^ seed;
         mixed = (mixed ^ mixed >>> 32) * 0x9E3779B97F4A7C15L;
@@ -92,7 +92,7 @@ final class LiveLeases implements AutoCloseable {
             ids[count++] = id;
         }
 
-        /// By unsigned value, as their big-endian bytes sort.
+        /// Sorts by unsigned value, which is the order of the big-endian keys.
         long[] sorted() {
             var sorted = Arrays.copyOf(ids, count);
             for (int i = 0; i < count; i++) {

@@ -10,23 +10,22 @@ import dev.quorate.backup.snapshot.mvcc.TombstoneRule;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// A snapshot file to be made from another one and the events behind it: the store as it was at any
-/// revision that they cover, exact to the byte under etcd's own HashKV. A plan is immutable; each
-/// method gives another one.
+/// An immutable plan for building a snapshot from a base snapshot and later events. The result is
+/// the store at any revision that they cover, with the same HashKV as the original cluster.
 ///
-/// History is kept as the base has it, unless [#compactedAt] or [#bumpedBy] says otherwise. A
-/// compaction that the base was caught in is always finished.
+/// The base's history is preserved unless [#compactedAt] or [#bumpedBy] is used. A compaction that
+/// was in progress in the base is always completed.
 ///
-/// @param base stays open until the file is written
-/// @param events behind the base; not asked when the revision is not above the base's
-/// @param revision of the store that is wanted; 0 for the base's own
-/// @param compactRevision where to compact; 0 for nowhere
-/// @param tombstoneRule of the etcd that will serve the file
-/// @param bumpRevisions how far the revision is moved on at the end; 0 for not at all
-/// @param leaseTtls for leases that the base has no record of, or one with another time
-/// @param defaultTtlSeconds for those that `leaseTtls` does not know either
-/// @param alarmsDropped whether alarms are left behind; a NOSPACE alarm blocks writes for ever
-/// @param pageBytes a power of two from 1024 to 65536; 0 for the base's
+/// @param base must stay open until the file is written
+/// @param events the events after the base; read only if the revision is above the base's
+/// @param revision the revision to rebuild; 0 for the base's
+/// @param compactRevision the revision to compact at; 0 for no compaction
+/// @param tombstoneRule the rule of the etcd version that will serve the file
+/// @param bumpRevisions the amount to add to the final revision; 0 for no bump
+/// @param leaseTtls for leases that the base lacks, or records with a different TTL
+/// @param defaultTtlSeconds for leases that `leaseTtls` does not know either
+/// @param alarmsDropped whether to omit alarms; a NOSPACE alarm would keep blocking writes
+/// @param pageBytes a power of two from 1024 to 65536; 0 for the base's page size
 public record Rebuild(
         SnapshotFile base,
         EventSource events,
@@ -45,7 +44,7 @@ public record Rebuild(
         require(revision >= 0, "revision", revision);
         require(compactRevision >= 0, "compact revision", compactRevision);
         require(bumpRevisions >= 0, "bump", bumpRevisions);
-        require(defaultTtlSeconds > 0, "time to live", defaultTtlSeconds);
+        require(defaultTtlSeconds > 0, "TTL", defaultTtlSeconds);
         require(
                 pageBytes == 0
                         || (Integer.bitCount(pageBytes) == 1
@@ -55,7 +54,7 @@ public record Rebuild(
                 pageBytes);
     }
 
-    /// The base as it is.
+    /// Returns a plan that copies the base unchanged.
     public static Rebuild from(SnapshotFile base) {
         return new Rebuild(
                 base,
@@ -84,7 +83,7 @@ public record Rebuild(
                 pageBytes);
     }
 
-    /// The store as it was right after a revision, below the base's or above it.
+    /// Sets the revision to rebuild, which may be below or above the base's.
     public Rebuild upTo(long wanted) {
         return new Rebuild(
                 base,
@@ -99,10 +98,10 @@ public record Rebuild(
                 pageBytes);
     }
 
-    /// Compacts as etcd would have at a revision, which makes the file smaller and its first start
-    /// much faster.
+    /// Compacts at a revision as etcd would, which makes the file smaller and its first start much
+    /// faster.
     ///
-    /// @param at from the base's compact revision to the wanted one
+    /// @param at between the base's compact revision and the target revision
     public Rebuild compactedAt(long at) {
         return new Rebuild(
                 base,
@@ -117,7 +116,8 @@ public record Rebuild(
                 pageBytes);
     }
 
-    /// Compacts by the rule of the etcd that will serve the file; the newer one, unless told.
+    /// Sets the compaction rule of the etcd version that will serve the file. The default is the
+    /// newer rule.
     public Rebuild tombstones(TombstoneRule rule) {
         return new Rebuild(
                 base,
@@ -132,9 +132,9 @@ public record Rebuild(
                 pageBytes);
     }
 
-    /// Moves the revision on and marks all before it compacted, so that no client meets a revision
-    /// twice: what `etcdutl snapshot restore --bump-revision --mark-compacted` does, with its
-    /// compaction already done.
+    /// Increases the revision and marks all earlier ones as compacted, so that no client sees a
+    /// revision twice. This matches `etcdutl snapshot restore --bump-revision --mark-compacted`,
+    /// with the compaction already done.
     public Rebuild bumpedBy(long revisions) {
         return new Rebuild(
                 base,
@@ -149,9 +149,9 @@ public record Rebuild(
                 pageBytes);
     }
 
-    /// Gives each lease that keys hang on and that has no record its time to live, so that its keys
-    /// do not stay for ever; and brings back those that are known to have lived without a key.
-    public Rebuild leases(LeaseTtls known, long otherwiseSeconds) {
+    /// Adds a record for each lease that has keys but no record, so that its keys expire. Also
+    /// restores leases that are known to have existed without keys.
+    public Rebuild leases(LeaseTtls known, long defaultSeconds) {
         return new Rebuild(
                 base,
                 events,
@@ -160,7 +160,7 @@ public record Rebuild(
                 tombstoneRule,
                 bumpRevisions,
                 known,
-                otherwiseSeconds,
+                defaultSeconds,
                 alarmsDropped,
                 pageBytes);
     }
@@ -193,42 +193,42 @@ public record Rebuild(
                 bytes);
     }
 
-    /// What a member of this cluster answers to HashKV, from base and events, without writing
-    /// anything: the comparison with a recorded answer is the proof that they are true.
+    /// Computes HashKV from the base and the events without writing a file. Comparing it with a
+    /// hash recorded from the cluster verifies them.
     ///
-    /// @param at up to the wanted revision; 0 for that one
-    /// @param compact of the member's answer; -1 or 0 when nothing was ever compacted
-    /// @throws RebuildException when the events do not reach that far, or not without a hole
+    /// @param at at most the target revision; 0 for the target revision
+    /// @param compact the compact revision in the member's response; -1 or 0 if it was never
+    ///   compacted
+    /// @throws RebuildException if the events end too early or have a gap
     public HashKv hashKv(long at, long compact) throws IOException, InterruptedException {
         return new RebuildSource(this).hashKv(at, compact);
     }
 
-    /// Gives every change from a revision to the wanted one to the visitor, in order. Of what was
-    /// made up to the base's compact revision only the remains are there.
+    /// Visits every change from a revision to the target revision, in order. Up to the base's
+    /// compact revision, only the entries that survived compaction exist.
     public void forEachEntry(long from, EntryVisitor visitor)
             throws IOException, InterruptedException {
         new RebuildSource(this).forEachEntry(from, visitor);
     }
 
-    /// Gives every key that is alive at the wanted revision to the visitor, by the revision of its
-    /// last change.
+    /// Visits every key that exists at the target revision, in mod revision order.
     public void forEachLive(EntryVisitor visitor) throws IOException, InterruptedException {
         new RebuildSource(this).forEachLive(visitor);
     }
 
-    /// Writes the file, reads it back and gives it its name only then. Nothing is left behind by an
-    /// attempt that fails or is interrupted.
+    /// Writes the file under a temporary name, verifies it and renames it. A failed or interrupted
+    /// attempt leaves no file.
     ///
-    /// @param target in an existing directory; no such file may exist
-    /// @throws RebuildException when base and events do not give what is wanted
-    /// @throws SnapshotException when the base cannot be read
+    /// @param target must not exist, and its directory must exist
+    /// @throws RebuildException if the base and events cannot produce the requested revision
+    /// @throws SnapshotException if the base cannot be read
     public RebuildResult writeTo(Path target) throws IOException, InterruptedException {
         return new RebuildSource(this).writeTo(target);
     }
 
     private static void require(boolean condition, String what, long value) {
         if (!condition) {
-            throw new IllegalArgumentException("%s %d".formatted(what, value));
+            throw new IllegalArgumentException("invalid %s: %d".formatted(what, value));
         }
     }
 }

@@ -5,16 +5,17 @@ import dev.quorate.backup.snapshot.SnapshotReport;
 import java.nio.file.Path;
 import java.util.List;
 
-/// What became of a [Rebuild].
+/// The result of a [Rebuild].
 ///
-/// @param revision that was rebuilt
-/// @param compactRevision of the file, -1 when nothing was ever compacted; where the revision is
-///   bumped, before that: the revision itself, since the bump leaves nothing else
-/// @param hashKv what a member answers at these two
-/// @param report on the file as it was read back, trailer included; it tells the revisions after a
-///   bump
-/// @param leasesAdded number of records made for leases that the base does not know as they are
-/// @param leasesAssumed those of them whose time to live nobody knew, at most a thousand
+/// @param revision the rebuilt revision
+/// @param compactRevision the file's compact revision, or -1 if never compacted. With a bump this
+///   is `revision`, because the bump removes all earlier history
+/// @param hashKv the HashKV at `revision` and `compactRevision`
+/// @param report the verification report of the written file, including its trailer; it has the
+///   revisions after a bump
+/// @param leasesAdded the number of records written for leases that were missing or outdated in the
+///   base
+/// @param leasesAssumed up to 1,000 of those leases whose TTL was unknown
 public record RebuildResult(
         Path file,
         long revision,

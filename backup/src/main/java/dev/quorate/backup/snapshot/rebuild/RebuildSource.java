@@ -21,8 +21,7 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.file.Path;
 
-/// What a rebuild draws from: the base, what it says of itself, and the history that it and the
-/// events make together.
+/// The input of a rebuild: the base snapshot, its metadata, and its history merged with the events.
 final class RebuildSource {
 
     private final Rebuild plan;
@@ -112,18 +111,18 @@ final class RebuildSource {
         return reading(() -> new RebuildWriter(this, compaction()).writeTo(target));
     }
 
-    /// The numbers of the entries that a compaction leaves, tombstones aside.
+    /// Returns the positions of the entries that survive a compaction, excluding tombstones.
     OffHeapBitSet newestPuts(Compaction compaction, Arena arena)
             throws IOException, InterruptedException {
         return new HashKvReader(history, seed())
                 .newestPuts(Math.min(compaction.revision(), revision), arena);
     }
 
-    /// Nothing that was read counts when the file was written to meanwhile.
+    /// Fails if the base was modified, which invalidates everything read from it.
     void requireUnchanged() throws IOException {
         if (!file.unchanged()) {
             throw new SnapshotException(
-                    Kind.CHANGED_WHILE_READ, 0, "the file was written to while it was read");
+                    Kind.CHANGED_WHILE_READ, 0, "the file was modified while it was being read");
         }
     }
 
@@ -132,7 +131,7 @@ final class RebuildSource {
         if (revision < compacted) {
             throw new RebuildException(
                     Reason.COMPACTED,
-                    "revision %d is gone: the base was compacted at %d"
+                    "revision %d is not available: the snapshot was compacted at revision %d"
                             .formatted(revision, compacted));
         }
     }
@@ -150,7 +149,7 @@ final class RebuildSource {
         if (plan.compactRevision() < own || plan.compactRevision() > revision) {
             throw new RebuildException(
                     Reason.COMPACTION_OUT_OF_RANGE,
-                    "a compaction at revision %d is not between the base's at %d and the revision %d"
+                    "cannot compact at revision %d: it must be between the snapshot's compact revision %d and the target revision %d"
                             .formatted(plan.compactRevision(), own, revision));
         }
         return new Compaction(plan.compactRevision(), plan.tombstoneRule(), false);

@@ -21,8 +21,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.HexFormat;
 import java.util.Objects;
 
-/// Carries a rebuild out: writes under another name, reads back, adds the trailer, makes it
-/// durable, and only then gives the file its name.
+/// Executes a rebuild: writes a temporary file, verifies it, appends the trailer, syncs it and
+/// renames it.
 final class RebuildWriter {
 
     private final RebuildSource source;
@@ -37,9 +37,9 @@ final class RebuildWriter {
         if (Files.exists(target)) {
             throw new FileAlreadyExistsException(target.toString());
         }
-        // What does not exist is no root, so it has a parent.
+        // The target does not exist, so it is not the root and has a parent.
         var directory = Objects.requireNonNull(target.toAbsolutePath().normalize().getParent());
-        // Readable by its owner alone, as all that holds a cluster's data.
+        // Temporary files are owner-only, as all files with cluster data must be.
         var partial = Files.createTempFile(directory, target.getFileName() + ".", ".partial");
         try (var arena = Arena.ofConfined()) {
             var database = new RebuiltDatabase(source, compaction, arena);
@@ -50,7 +50,7 @@ final class RebuildWriter {
             DurableFiles.rename(partial, target);
             return database.result(target, report.withTrailer());
         } catch (ClosedByInterruptException e) {
-            // Clears the mark that came with it, as every interruption does.
+            // Clear the interrupt flag, as is usual when throwing InterruptedException.
             var _ = Thread.interrupted();
             var interrupted = new InterruptedException("interrupted while writing");
             interrupted.initCause(e);
@@ -65,7 +65,7 @@ final class RebuildWriter {
         try (var written = SnapshotFile.open(file)) {
             return switch (written.verify(TrailerRule.OPTIONAL)) {
                 case SnapshotVerdict.Sound(var report) -> {
-                    requireEqual("entries", entries, report.entries());
+                    requireEqual("entry count", entries, report.entries());
                     requireEqual("revision", revisionAfter(), report.revision());
                     requireEqual("compact revision", compactedAt(), report.compactRevision());
                     yield report;
@@ -73,8 +73,7 @@ final class RebuildWriter {
                 case SnapshotVerdict.Unsound(var findings) ->
                         throw new RebuildException(
                                 Reason.OUTPUT_UNSOUND,
-                                "the file that was written reads back wrong: "
-                                        + findings.getFirst());
+                                "the rebuilt snapshot failed verification: " + findings.getFirst());
             };
         }
     }
@@ -94,7 +93,7 @@ final class RebuildWriter {
         if (expected != found) {
             throw new RebuildException(
                     Reason.OUTPUT_UNSOUND,
-                    "the file that was written reads back wrong: %s %d, not %d"
+                    "the rebuilt snapshot failed verification: %s is %d, expected %d"
                             .formatted(what, found, expected));
         }
     }

@@ -1,6 +1,7 @@
 package dev.quorate.backup.snapshot.rebuild;
 
 import dev.quorate.backup.snapshot.SnapshotReport;
+import dev.quorate.backup.snapshot.StateReader;
 import dev.quorate.backup.snapshot.bolt.BoltBuckets;
 import dev.quorate.backup.snapshot.bolt.BucketHeader;
 import dev.quorate.backup.snapshot.bolt.BucketName;
@@ -25,12 +26,12 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 
-/// Writes the database of a rebuild, without its trailer: the `key` bucket from the history, the
-/// lease bucket with what is missing in it, and all others as the base has them. How far a member's
-/// raft log had come stays as it was, since the official restore begins a new one.
+/// Writes a rebuilt database without its trailer. The `key` bucket comes from the history, the
+/// `lease` bucket gets the missing leases, and all other buckets are copied from the base. The
+/// consistent index is unchanged, because etcd's restore starts a new Raft log.
 final class RebuiltDatabase {
 
-    /// etcd resumes at boot what was begun and not finished.
+    /// Both records are set, because etcd resumes an unfinished compaction at startup.
     private static final List<String> COMPACTION_RECORDS =
             List.of("finishedCompactRev", "scheduledCompactRev");
 
@@ -44,7 +45,7 @@ final class RebuiltDatabase {
     private long leasesAdded;
     private List<Long> leasesAssumed = List.of();
 
-    /// @param arena for the time of the writing
+    /// @param arena must stay open while writing
     RebuiltDatabase(RebuildSource source, Compaction compaction, Arena arena)
             throws SnapshotException {
         this.source = source;
@@ -72,7 +73,7 @@ final class RebuiltDatabase {
         }
     }
 
-    /// Number of entries in the `key` bucket.
+    /// Returns the number of entries in the `key` bucket.
     long entries() {
         return entries;
     }
@@ -127,7 +128,7 @@ final class RebuiltDatabase {
             case BucketName.LEASE -> {
                 var plan = source.plan();
                 var known = plan.leaseTtls();
-                var missing = live.missingIn(base.stateReader(base.pageSet(arena)), known);
+                var missing = live.missingIn(new StateReader(base, arena), known);
                 yield new LeaseRecords(missing, known, plan.defaultTtlSeconds());
             }
             default -> Collections.emptyIterator();

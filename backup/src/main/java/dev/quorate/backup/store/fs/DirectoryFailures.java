@@ -13,11 +13,11 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.Objects;
 
-/// Says what a failure of the file system means for a store that is a directory.
+/// Translates the file system errors of a directory store into operator errors.
 final class DirectoryFailures {
     private DirectoryFailures() {}
 
-    /// @throws ClosedByInterruptException as it is, since nobody has to act on it
+    /// @throws ClosedByInterruptException unchanged, because an interrupt needs no operator action
     static OperatorException of(IOException e, Path root) throws ClosedByInterruptException {
         if (e instanceof ClosedByInterruptException interruption) {
             throw interruption;
@@ -25,39 +25,40 @@ final class DirectoryFailures {
         return ofListing(e, root);
     }
 
-    /// The same of one that is no interruption, as nothing is that a listing meets.
+    /// Translates an error that cannot be an interrupt, such as one from a listing.
     static OperatorException ofListing(IOException e, Path root) {
         var reason = reason(e);
         if (e instanceof AccessDeniedException || reason.contains("Operation not permitted")) {
             return failure(
                     ErrorCode.STORE_DENIED,
-                    "this user may not use %s (%s)".formatted(e.getMessage(), reason),
-                    "give user %s access, for example chown -R %1$s %s"
+                    "permission denied: %s".formatted(e.getMessage()),
+                    "chown -R %s %s  # or give this user access in another way"
                             .formatted(System.getProperty("user.name"), root),
                     e);
         }
         if (reason.contains("No space left") || reason.contains("quota exceeded")) {
             return failure(
                     ErrorCode.STORE_FULL,
-                    "the file system of %s is full".formatted(root),
-                    "free some space there, or choose another store with --store",
+                    "cannot write to %s: no space left on device, or disk quota exceeded"
+                            .formatted(root),
+                    "free up space, or choose another backup store with --store",
                     e);
         }
         if (reason.contains("Read-only file system")) {
             return failure(
                     ErrorCode.STORE_READ_ONLY,
-                    "the file system of %s is mounted read-only".formatted(root),
-                    "mount it writable, or choose another store with --store",
+                    "cannot write to %s: read-only file system".formatted(root),
+                    "remount it read-write, or choose another backup store with --store",
                     e);
         }
         return failure(
                 ErrorCode.STORE_FAILED,
-                "the file system of %s failed: %s".formatted(root, describe(e)),
-                "look at the disk (dmesg, df), then run the command again",
+                "cannot access the backup store %s: %s".formatted(root, describe(e)),
+                "check the disk (dmesg, df), then run the command again",
                 e);
     }
 
-    /// Whether a path leads through a file, as `a/b` does when `a` is an object.
+    /// Returns whether a path leads through a file, as `a/b` does if `a` is an object.
     static boolean belowAFile(IOException e) {
         return reason(e).contains("Not a directory");
     }
@@ -65,8 +66,8 @@ final class DirectoryFailures {
     static OperatorException missing(Path root) {
         return failure(
                 ErrorCode.STORE_MISSING,
-                "the store %s does not exist or is not a directory".formatted(root),
-                "check the address and that its disk is mounted, or make it: mkdir -m 700 -p %s"
+                "the backup store %s does not exist or is not a directory".formatted(root),
+                "check the path and that its disk is mounted\nmkdir -m 700 -p %s  # to create a new store"
                         .formatted(root),
                 null);
     }
@@ -74,17 +75,18 @@ final class DirectoryFailures {
     static OperatorException unmounted(Path root) {
         return failure(
                 ErrorCode.STORE_NOT_MOUNTED,
-                "%s is another directory than before: its disk is not mounted any more"
+                "the backup store %s is no longer the same directory: its disk may have been unmounted"
                         .formatted(root),
-                "mount it: findmnt -T %s shows what is there now".formatted(root),
+                "findmnt -T %s  # check the mount, and mount the disk again".formatted(root),
                 null);
     }
 
     static OperatorException parentMissing(Path root) {
         return failure(
                 ErrorCode.STORE_MISSING,
-                "the store %s cannot be made: %s does not exist".formatted(root, root.getParent()),
-                "check the address and that its disk is mounted, or make it: mkdir -m 700 -p %s"
+                "cannot create the backup store %s: %s does not exist"
+                        .formatted(root, root.getParent()),
+                "check the path and that its disk is mounted\nmkdir -m 700 -p %s  # to create a new store"
                         .formatted(root),
                 null);
     }
@@ -92,15 +94,15 @@ final class DirectoryFailures {
     static OperatorException inTheWay(Path path, String what) {
         return failure(
                 ErrorCode.STORE_FOREIGN_FILE,
-                "%s in the store is %s".formatted(path, what),
-                "move it away; nothing but Quorate should write into a store",
+                "%s in the backup store is %s".formatted(path, what),
+                "move it out of the store; only Quorate should write there",
                 null);
     }
 
     static OperatorException noLinks(Path root, Throwable cause) {
         return failure(
                 ErrorCode.STORE_NO_HARD_LINKS,
-                "the file system of %s has no hard links, without which a write cannot be atomic"
+                "the file system of %s does not support hard links, which atomic writes require"
                         .formatted(root),
                 "choose a directory on another file system, or an s3:// store",
                 cause);
@@ -112,7 +114,7 @@ final class DirectoryFailures {
                 Failure.STORE_UNREACHABLE,
                 code,
                 problem,
-                "no object of the store was changed",
+                "No object in the backup store was changed.",
                 remedy,
                 cause);
     }

@@ -14,13 +14,13 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Optional;
 
-/// The files and directories below a store's root: private to their user, durable once made, and
-/// never outside of the root.
+/// Manages the paths under a store's root. They are private to the owner, created durably, and
+/// never outside the root.
 public final class DirectoryFiles {
 
     private final Path root;
 
-    /// Which directory it was when it was opened; empty where there was none.
+    /// The root's file key when the store was opened; empty if it did not exist.
     private final Optional<Object> identity;
 
     DirectoryFiles(Path root) {
@@ -37,7 +37,7 @@ public final class DirectoryFiles {
         }
     }
 
-    /// Makes the root, but nothing above it: what lies above may be a disk that is not mounted.
+    /// Creates the root but not its parents, which may be on a disk that is not mounted.
     public static void createRoot(Path root) throws IOException {
         var parent = root.toAbsolutePath().getParent();
         if (Files.isDirectory(root)) {
@@ -60,23 +60,24 @@ public final class DirectoryFiles {
         }
     }
 
-    /// Where an object lies, whether or not it is there.
+    /// Returns the path of an object, whether or not it exists.
     ///
-    /// A link on the way is refused: it could lead out of the store, and a delete would follow it.
+    /// Symbolic links are rejected, because a delete could follow one out of the store.
     Path locate(ObjectKey key) {
         requireRoot();
         var path = root;
         for (var segment : key.text().split("/", -1)) {
             path = path.resolve(segment);
             if (Files.isSymbolicLink(path)) {
-                throw DirectoryFailures.inTheWay(path, "a symbolic link, which is not followed");
+                throw DirectoryFailures.inTheWay(
+                        path, "a symbolic link, which Quorate does not follow");
             }
         }
         return path;
     }
 
-    /// Makes the directories that lead to a file, each durable before the next. The first of them
-    /// is not made where the root is another directory by now.
+    /// Durably creates a file's parent directories. Refuses to create the top one if the root is no
+    /// longer the directory that was opened.
     void createParents(Path file) throws IOException {
         var relative = root.relativize(file);
         if (!Files.exists(root.resolve(relative.getName(0))) && !identity.equals(identity(root))) {
@@ -89,7 +90,7 @@ public final class DirectoryFiles {
         }
     }
 
-    /// Deletes the directories that a deleted file leaves empty.
+    /// Deletes the parent directories that a deletion has left empty.
     void deleteEmptyParents(Path file) throws IOException {
         try {
             for (var directory = file.getParent();
@@ -99,7 +100,7 @@ public final class DirectoryFiles {
                 DurableFiles.syncParent(directory);
             }
         } catch (DirectoryNotEmptyException | NoSuchFileException _) {
-            // Another object lies in it, or somebody else tidied up as well.
+            // The directory contains another object, or another process has already deleted it.
         }
     }
 

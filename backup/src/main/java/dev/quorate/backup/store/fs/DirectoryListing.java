@@ -21,18 +21,18 @@ import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 
-/// Walks the objects below a directory in the order of their keys, one directory in memory at a
-/// time and level.
+/// Iterates over the objects under a directory in key order, holding one directory per level in
+/// memory.
 final class DirectoryListing implements Iterator<StoredObject> {
-    /// @param orderedName with a slash behind a directory: its contents sort after `name-2` and
-    ///   `name.json`, as their whole keys do
+    /// @param orderedName the name, with a trailing slash for a directory, so that its content
+    ///   sorts after `name-2` and `name.json` as the full keys do
     private record Entry(Path path, String orderedName, BasicFileAttributes attributes) {}
 
     private final Path root;
     private final Deque<Iterator<Entry>> levels = new ArrayDeque<>();
     private Optional<StoredObject> next = Optional.empty();
 
-    /// @param folder an existing or missing directory at or below the root
+    /// @param folder the root or a directory under it; it need not exist
     DirectoryListing(Path root, Path folder) throws IOException {
         this.root = root;
         levels.push(entries(folder).iterator());

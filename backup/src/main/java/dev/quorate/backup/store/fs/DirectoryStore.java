@@ -36,16 +36,16 @@ import java.util.Spliterators;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
-/// A store in a directory: an object is a file, its key the path below the root.
+/// A backup store in a directory. Each object is a file, and its key is the path under the root.
 ///
-/// A file is written aside, made durable, and only then given its name, by a hard link where it
-/// must not exist yet: of two writers the kernel lets one link. So a crash leaves either a whole
-/// object or a partial file that nobody lists.
+/// A file is written under a temporary name, synced, and then given its final name. A conditional
+/// put uses a hard link, which only one of two writers can create. A crash leaves either a complete
+/// object or a partial file that is never listed.
 public final class DirectoryStore implements BackupStore {
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryStore.class);
 
-    /// How often a directory may vanish (a delete elsewhere left it empty) between making it and
-    /// linking into it.
+    /// Limits retries when a concurrent delete removes the empty directory between its creation and
+    /// the link.
     private static final int PUBLISH_ATTEMPTS_MAX = 10;
 
     private final Path root;
@@ -63,8 +63,8 @@ public final class DirectoryStore implements BackupStore {
             throws IOException, InterruptedException {
         files.locate(key);
         try (var partial = nextPartial()) {
-            var measure = partial.write(source);
-            return publish(partial, key, measure, condition);
+            var digest = partial.write(source);
+            return publish(partial, key, digest, condition);
         }
     }
 
@@ -77,7 +77,7 @@ public final class DirectoryStore implements BackupStore {
     }
 
     private PutResult publish(
-            PartialFile partial, ObjectKey key, ContentDigest measure, PutCondition condition)
+            PartialFile partial, ObjectKey key, ContentDigest digest, PutCondition condition)
             throws IOException {
         for (var attempt = 0; attempt < PUBLISH_ATTEMPTS_MAX; attempt++) {
             var target = files.locate(key);
@@ -88,38 +88,43 @@ public final class DirectoryStore implements BackupStore {
                     case ALWAYS -> partial.replace(target);
                 }
                 DurableFiles.syncParent(target);
-                return new Stored(measure.bytes(), measure.sha256());
+                return new Stored(digest.bytes(), digest.sha256());
             } catch (FileAlreadyExistsException _) {
-                var found = compare(key, target, measure);
+                var found = compare(key, target, digest);
                 if (found.isPresent()) {
                     return found.get();
                 }
             } catch (NoSuchFileException e) {
-                LOG.atDebug().addKeyValue("key", key).setCause(e).log("directory vanished");
+                LOG.atDebug()
+                        .addKeyValue("key", key)
+                        .setCause(e)
+                        .log("directory was deleted concurrently; retrying");
             } catch (IOException e) {
                 throw DirectoryFailures.of(e, root);
             }
         }
-        throw DirectoryFailures.inTheWay(files.locate(key), "deleted by somebody again and again");
+        throw DirectoryFailures.inTheWay(
+                files.locate(key), "repeatedly being deleted by another process");
     }
 
-    /// Empty when the object was deleted meanwhile.
-    private Optional<PutResult> compare(ObjectKey key, Path target, ContentDigest measure)
+    /// Compares the existing object with the written content. Returns empty if it was deleted in
+    /// the meantime.
+    private Optional<PutResult> compare(ObjectKey key, Path target, ContentDigest digest)
             throws IOException {
         var existing = find(key);
         if (existing.isEmpty()) {
             return Optional.empty();
         }
-        if (existing.get().bytes() != measure.bytes()) {
+        if (existing.get().bytes() != digest.bytes()) {
             return Optional.of(new AlreadyThere(existing.get()));
         }
         try (var in = open(key, 0)) {
-            if (!ContentDigest.of(in).equals(measure)) {
+            if (!ContentDigest.of(in).equals(digest)) {
                 return Optional.of(new AlreadyThere(existing.get()));
             }
-            // Its writer may have died before it made the name durable.
+            // Its writer may have crashed before syncing the directory.
             DurableFiles.syncParent(target);
-            return Optional.of(new Stored(measure.bytes(), measure.sha256()));
+            return Optional.of(new Stored(digest.bytes(), digest.sha256()));
         } catch (NoSuchFileException _) {
             return Optional.empty();
         }
@@ -136,7 +141,7 @@ public final class DirectoryStore implements BackupStore {
             if (offset < 0 || offset > channel.size()) {
                 channel.close();
                 throw new IllegalArgumentException(
-                        "offset %d lies outside of %s".formatted(offset, path));
+                        "offset %d is out of range for %s".formatted(offset, path));
             }
             return Channels.newInputStream(channel.position(offset));
         } catch (NoSuchFileException e) {
@@ -168,7 +173,7 @@ public final class DirectoryStore implements BackupStore {
         try {
             var attributes = Files.readAttributes(path, BasicFileAttributes.class, NOFOLLOW_LINKS);
             if (!attributes.isRegularFile()) {
-                throw DirectoryFailures.inTheWay(path, "not a file where an object should be");
+                throw DirectoryFailures.inTheWay(path, "not a regular file");
             }
             return Optional.of(DirectoryListing.stored(key, attributes));
         } catch (NoSuchFileException _) {
@@ -195,7 +200,7 @@ public final class DirectoryStore implements BackupStore {
             LOG.atDebug()
                     .addKeyValue("key", key)
                     .setCause(e)
-                    .log("deleted by somebody else as well");
+                    .log("object was deleted concurrently");
         } catch (IOException e) {
             throw DirectoryFailures.of(e, root);
         }
@@ -208,6 +213,6 @@ public final class DirectoryStore implements BackupStore {
 
     @Override
     public void close() {
-        // Nothing is held between calls.
+        // No resources are held between calls.
     }
 }

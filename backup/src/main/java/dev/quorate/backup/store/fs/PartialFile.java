@@ -20,7 +20,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
-/// One object on its way into a directory: a file that nobody lists, until it gets its name.
+/// The temporary file of an object that is being written. It is not listed until it gets its final
+/// name.
 final class PartialFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PartialFile.class);
 
@@ -32,7 +33,7 @@ final class PartialFile implements AutoCloseable {
         this.path = path;
     }
 
-    /// Writes all of it and makes it durable.
+    /// Writes and syncs the content.
     ContentDigest write(ObjectSource source) throws IOException, InterruptedException {
         try (var channel = create()) {
             var out =
@@ -71,10 +72,10 @@ final class PartialFile implements AutoCloseable {
         }
     }
 
-    /// Gives it a name that must be free: of two who link at once, the kernel lets one.
+    /// Links the file to a name that must not exist. Only one of two concurrent calls succeeds.
     ///
-    /// @throws FileAlreadyExistsException when the name is taken
-    /// @throws NoSuchFileException when the directory is not there
+    /// @throws FileAlreadyExistsException if the name exists
+    /// @throws NoSuchFileException if the directory does not exist
     void link(Path target) throws IOException {
         try {
             Files.createLink(target, path);
@@ -83,7 +84,7 @@ final class PartialFile implements AutoCloseable {
         } catch (UnsupportedOperationException e) {
             throw DirectoryFailures.noLinks(root, e);
         } catch (FileSystemException e) {
-            // link(2) answers EPERM where the file system has no links.
+            // link(2) returns EPERM if the file system does not support hard links.
             if (String.valueOf(e.getReason()).contains("Operation not permitted")) {
                 throw DirectoryFailures.noLinks(root, e);
             }
@@ -91,12 +92,12 @@ final class PartialFile implements AutoCloseable {
         }
     }
 
-    /// Gives it a name, in place of the file that had it.
+    /// Renames the file, replacing any existing object.
     ///
-    /// @throws NoSuchFileException when the directory is not there
+    /// @throws NoSuchFileException if the directory does not exist
     void replace(Path target) throws IOException {
         if (Files.isDirectory(target, NOFOLLOW_LINKS)) {
-            throw DirectoryFailures.inTheWay(target, "a directory where an object should be");
+            throw DirectoryFailures.inTheWay(target, "a directory, not a file");
         }
         Files.move(path, target, StandardCopyOption.ATOMIC_MOVE);
     }
@@ -106,7 +107,10 @@ final class PartialFile implements AutoCloseable {
         try {
             Files.deleteIfExists(path);
         } catch (IOException e) {
-            LOG.atDebug().addKeyValue("file", path).setCause(e).log("left for a later sweep");
+            LOG.atDebug()
+                    .addKeyValue("file", path)
+                    .setCause(e)
+                    .log("cannot delete partial file; leaving it for later cleanup");
         }
     }
 }

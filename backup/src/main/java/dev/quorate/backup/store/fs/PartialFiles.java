@@ -10,8 +10,8 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 
-/// Files that are being written, in a directory of their own inside the root: on the same file
-/// system, never in a listing, and found again without a walk through the whole store.
+/// Manages temporary files in a dedicated directory under the root. They are on the same file
+/// system as the objects, are never listed, and can be found without scanning the store.
 final class PartialFiles {
     static final String DIRECTORY = ".partial";
 
@@ -26,7 +26,7 @@ final class PartialFiles {
         this.abandonedAfter = abandonedAfter;
     }
 
-    /// A name for a new file. The first call also deletes what crashed writers left long ago.
+    /// Returns a new temporary path. The first call also deletes old files left by crashed writers.
     Path next(Instant now) throws IOException {
         DirectoryFiles.createDirectory(directory);
         if (swept.compareAndSet(false, true)) {
@@ -45,7 +45,7 @@ final class PartialFiles {
         }
     }
 
-    /// Writing renews the time of a file.
+    /// An active writer keeps updating the modification time.
     private boolean abandoned(Path file, Instant now) throws IOException {
         try {
             return Files.getLastModifiedTime(file).toInstant().plus(abandonedAfter).isBefore(now);

@@ -15,18 +15,17 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// Finds out what a server makes of conditional writes, with a small object that always has the
-/// same bytes and stays: so it needs no right to delete, and after the first time one call is
-/// enough.
+/// Detects how a server handles conditional writes. It uses a small object with fixed content that
+/// is never deleted, so it needs no delete permission and later probes take one call.
 ///
-/// Servers were seen that honour them, refuse them, ignore them, and ignore them only where the
-/// parts of an upload are put together.
+/// Servers are known to honor the condition, reject it, ignore it, or ignore it only when
+/// completing a multipart upload.
 final class ConditionalPutProbe {
-    /// Begins with a dot, so that it is no [ObjectKey] and in no listing.
+    /// Starts with a dot, so it is not an [ObjectKey] and is never listed.
     static final String NAME = ".quorate-probe";
 
     private static final byte[] CONTENT =
-            "Written by Quorate to see whether this store honours conditional writes.\n"
+            "Written by Quorate to test whether this store supports conditional writes.\n"
                     .getBytes(StandardCharsets.US_ASCII);
 
     private static final Logger LOG = LoggerFactory.getLogger(ConditionalPutProbe.class);
@@ -65,7 +64,7 @@ final class ConditionalPutProbe {
         }
     }
 
-    /// As far as it had to be found out; who was not asked is taken to honour them.
+    /// Returns the results so far. A kind of write that was not probed counts as supported.
     StoreCapabilities found() {
         lock.lock();
         try {
@@ -79,13 +78,14 @@ final class ConditionalPutProbe {
 
     private ConditionalWrites probePut() throws IOException {
         var first = classify(bucket.put(NAME, CONTENT, CONTENT.length, true));
-        // Written: either it was absent, or the condition was ignored. Now it is there.
+        // The write succeeded, so the object was absent or the condition was ignored. Now it
+        // exists, so try again.
         return first == ConditionalWrites.IGNORED
                 ? classify(bucket.put(NAME, CONTENT, CONTENT.length, true))
                 : first;
     }
 
-    /// Where conditions are refused, the probe of put has left nothing to collide with.
+    /// If the server rejects conditions, the single-part probe has not created the object.
     private void ensureObject(ConditionalWrites ofPut) throws IOException {
         if (ofPut == ConditionalWrites.REFUSED) {
             bucket.put(NAME, CONTENT, CONTENT.length, false);
@@ -106,12 +106,14 @@ final class ConditionalPutProbe {
         }
     }
 
-    /// Whoever may not abort may write all the same.
+    /// Ignores a denial, because a user without abort permission can still write.
     private void abort(String id) throws IOException {
         try {
             bucket.abortUpload(bucket.key(NAME), id);
         } catch (OperatorException refused) {
-            LOG.atDebug().setCause(refused).log("the probe's upload is left for a later sweep");
+            LOG.atDebug()
+                    .setCause(refused)
+                    .log("cannot abort probe upload; leaving it for later cleanup");
         }
     }
 

@@ -1,11 +1,10 @@
 package dev.quorate.backup.store.s3;
 
-/// How large the parts of an upload of unknown length are: small at first, so that most uploads
-/// need little memory, and doubled now and then, so that 10,000 parts (S3's limit) hold 5 TiB (its
-/// other).
+/// Chooses part sizes for an upload of unknown length. Parts start small to save memory and double
+/// periodically, so that S3's maximum of 10,000 parts can hold its maximum object size of 5 TiB.
 ///
-/// From parts of 8 MiB: 8 MiB up to 6 GiB, 16 MiB up to 18 GiB, 32 MiB up to 43 GiB, 1 GiB at the
-/// end.
+/// Starting at 8 MiB, parts are 8 MiB up to 6 GiB, 16 MiB up to 18 GiB, 32 MiB up to 43 GiB, and
+/// finally 1 GiB.
 final class PartSizes {
     static final int PARTS_MAX = 10_000;
 

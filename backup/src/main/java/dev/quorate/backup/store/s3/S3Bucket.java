@@ -33,23 +33,22 @@ import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
-/// The calls of an S3 server that are needed here, below one prefix of one bucket, with its
-/// failures translated.
+/// Makes S3 calls under one prefix of one bucket and translates their errors.
 ///
 /// Names are relative to the prefix.
 final class S3Bucket implements AutoCloseable {
-    /// Slower than this, a link is taken for dead; parts get their time by it.
+    /// The minimum transfer rate, from which upload timeouts are calculated.
     private static final int BYTES_PER_SECOND_MIN = 64 << 10;
 
     private static final String ANY = "*";
     private static final String BYTES = "application/octet-stream";
 
-    /// How servers say in a 400 that they do not know a condition.
-    private static final Set<String> CODES_OF_UNSUPPORTED =
+    /// The error codes of a 400 response that mean that conditions are not supported.
+    private static final Set<String> UNSUPPORTED_CODES =
             Set.of("NotImplemented", "InvalidArgument", "InvalidRequest", "UnsupportedOperation");
 
-    /// A server that puts parts together by copying them is expected to copy this much.
-    private static final int BYTES_PER_SECOND_OF_COMPLETION = 4 << 20;
+    /// The minimum expected rate of a server that completes an upload by copying its parts.
+    private static final int COMPLETION_BYTES_PER_SECOND = 4 << 20;
 
     private final S3Client client;
     private final String bucket;
@@ -58,7 +57,7 @@ final class S3Bucket implements AutoCloseable {
     private final S3Failures failures;
     private final StoreAddress.S3 address;
     private final ReentrantLock lock = new ReentrantLock();
-    private Optional<S3Client> patientClient = Optional.empty();
+    private Optional<S3Client> completionClient = Optional.empty();
 
     S3Bucket(StoreAddress.S3 address, StoreSettings settings) {
         this.client = S3Connection.open(address, settings);
@@ -69,7 +68,7 @@ final class S3Bucket implements AutoCloseable {
         this.failures = new S3Failures(address, Clock.systemUTC());
     }
 
-    /// One page of at most `keysMax` objects below a folder.
+    /// Lists one page of at most `keysMax` objects under a folder.
     ListObjectsV2Response list(String folder, @Nullable String continuation, int keysMax)
             throws IOException {
         return call(
@@ -83,13 +82,13 @@ final class S3Bucket implements AutoCloseable {
                                         .maxKeys(keysMax)));
     }
 
-    /// The name below the prefix of a key that a listing showed.
+    /// Removes the prefix from a listed key.
     String relative(String key) {
         return key.substring(prefix.length());
     }
 
-    /// Empty when the server says that there is none. A denial throws: without the right to list,
-    /// servers deny what is absent.
+    /// Returns empty on 404. A 403 throws, because servers also return it for a missing object if
+    /// the user lacks list permission.
     Optional<HeadObjectResponse> head(String name) throws IOException {
         return call(
                 S3Operation.GET,
@@ -108,7 +107,7 @@ final class S3Bucket implements AutoCloseable {
                 });
     }
 
-    /// @throws NoSuchFileException when there is no such object
+    /// @throws NoSuchFileException if the object does not exist
     ResponseInputStream<GetObjectResponse> get(String name, long offset) throws IOException {
         var request = GetObjectRequest.builder().bucket(bucket).key(prefix + name);
         if (offset > 0) {
@@ -144,13 +143,13 @@ final class S3Bucket implements AutoCloseable {
                                         request.ifNoneMatch(ANY);
                                     }
                                     request.overrideConfiguration(call ->
-                                            call.apiCallAttemptTimeout(attempt(length))
-                                                    .apiCallTimeout(whole(length)));
+                                            call.apiCallAttemptTimeout(attemptTimeout(length))
+                                                    .apiCallTimeout(callTimeout(length)));
                                 },
                                 body(buffer, length)));
     }
 
-    /// @return the id of the upload
+    /// @return the upload ID
     String beginUpload(String name) throws IOException {
         return call(
                 S3Operation.PUT,
@@ -164,8 +163,8 @@ final class S3Bucket implements AutoCloseable {
     CompletedPart uploadPart(String name, String uploadId, int number, byte[] buffer, int length)
             throws IOException {
         var digest = digest(buffer, length);
-        // It shares the link with the others.
-        long travelling = (long) length * settings.partsInFlight();
+        // The parts in flight share the bandwidth.
+        long bytesInFlight = (long) length * settings.partsInFlight();
         var etag =
                 call(
                         S3Operation.PUT,
@@ -180,48 +179,48 @@ final class S3Bucket implements AutoCloseable {
                                                                 .contentMD5(digest)
                                                                 .overrideConfiguration(call ->
                                                                         call.apiCallAttemptTimeout(
-                                                                                        attempt(
-                                                                                                travelling))
+                                                                                        attemptTimeout(
+                                                                                                bytesInFlight))
                                                                                 .apiCallTimeout(
-                                                                                        whole(
-                                                                                                travelling))),
+                                                                                        callTimeout(
+                                                                                                bytesInFlight))),
                                                 body(buffer, length))
                                         .eTag());
         return CompletedPart.builder().partNumber(number).eTag(etag).build();
     }
 
-    /// @param bytes of all parts: some servers put them together by copying, which takes its time
+    /// @param bytes the total size, which extends the timeout because some servers copy the parts
     WriteOutcome completeUpload(
             String name, String uploadId, List<CompletedPart> parts, long bytes, boolean ifAbsent)
             throws IOException {
-        var patient = patientClient();
-        var patience = settings.callTimeout().plusSeconds(bytes / BYTES_PER_SECOND_OF_COMPLETION);
+        var completer = completionClient();
+        var timeout = settings.callTimeout().plusSeconds(bytes / COMPLETION_BYTES_PER_SECOND);
         return write(
                 name,
                 ifAbsent,
                 () ->
-                        patient.completeMultipartUpload(request -> {
+                        completer.completeMultipartUpload(request -> {
                             request.bucket(bucket)
                                     .key(prefix + name)
                                     .uploadId(uploadId)
                                     .multipartUpload(upload -> upload.parts(parts))
                                     .overrideConfiguration(call ->
-                                            call.apiCallAttemptTimeout(patience)
-                                                    .apiCallTimeout(patience));
+                                            call.apiCallAttemptTimeout(timeout)
+                                                    .apiCallTimeout(timeout));
                             if (ifAbsent) {
                                 request.ifNoneMatch(ANY);
                             }
                         }));
     }
 
-    /// Made when it is needed, which it never is for a command that only reads.
-    private S3Client patientClient() {
+    /// Creates the client on first use. Read-only commands never need it.
+    private S3Client completionClient() {
         lock.lock();
         try {
-            if (patientClient.isEmpty()) {
-                patientClient = Optional.of(S3Connection.openForLongSilence(address, settings));
+            if (completionClient.isEmpty()) {
+                completionClient = Optional.of(S3Connection.openForLongSilence(address, settings));
             }
-            return patientClient.get();
+            return completionClient.get();
         } finally {
             lock.unlock();
         }
@@ -236,20 +235,20 @@ final class S3Bucket implements AutoCloseable {
                                 request -> request.bucket(bucket).key(key).uploadId(uploadId)));
     }
 
-    /// The whole key of a name, as a listing of uploads shows it.
+    /// Returns the full key of a name, as it appears in a list of uploads.
     String key(String name) {
         return prefix + name;
     }
 
-    /// Those under way of names that begin so.
-    List<MultipartUpload> uploads(String beginning) throws IOException {
+    /// Lists the multipart uploads in progress whose names have the given prefix.
+    List<MultipartUpload> uploads(String namePrefix) throws IOException {
         return call(
                 S3Operation.LIST_UPLOADS,
-                beginning,
+                namePrefix,
                 () ->
                         client
                                 .listMultipartUploadsPaginator(request ->
-                                        request.bucket(bucket).prefix(prefix + beginning))
+                                        request.bucket(bucket).prefix(prefix + namePrefix))
                                 .uploads()
                                 .stream()
                                 .toList());
@@ -265,7 +264,7 @@ final class S3Bucket implements AutoCloseable {
     @Override
     public void close() {
         client.close();
-        patientClient.ifPresent(S3Client::close);
+        completionClient.ifPresent(S3Client::close);
     }
 
     private WriteOutcome write(String name, boolean ifAbsent, Runnable write) throws IOException {
@@ -295,7 +294,7 @@ final class S3Bucket implements AutoCloseable {
             case 409 -> Optional.of(WriteOutcome.CONFLICT);
             case 501 -> Optional.of(WriteOutcome.UNSUPPORTED);
             case 400 ->
-                    CODES_OF_UNSUPPORTED.contains(code)
+                    UNSUPPORTED_CODES.contains(code)
                             ? Optional.of(WriteOutcome.UNSUPPORTED)
                             : Optional.empty();
             default -> Optional.empty();
@@ -312,7 +311,7 @@ final class S3Bucket implements AutoCloseable {
         }
     }
 
-    /// The client has taken the interruption from the thread.
+    /// Restores the interrupt flag, which the SDK has cleared.
     static InterruptedIOException interruption(S3Operation operation, AbortedException cause) {
         Thread.currentThread().interrupt();
         var interruption = new InterruptedIOException("interrupted during " + operation);
@@ -320,14 +319,14 @@ final class S3Bucket implements AutoCloseable {
         return interruption;
     }
 
-    /// Where objects are locked, a server takes nothing without.
+    /// Returns the Content-MD5 value, which buckets with Object Lock require.
     private static String digest(byte[] buffer, int length) {
         try {
             var md5 = MessageDigest.getInstance("MD5");
             md5.update(buffer, 0, length);
             return Base64.getEncoder().encodeToString(md5.digest());
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has MD5", e);
+            throw new IllegalStateException("MD5 is not available", e);
         }
     }
 
@@ -336,11 +335,11 @@ final class S3Bucket implements AutoCloseable {
                 () -> new ByteArrayInputStream(buffer, 0, length), length, BYTES);
     }
 
-    private Duration attempt(long bytes) {
+    private Duration attemptTimeout(long bytes) {
         return settings.attemptTimeout().plusSeconds(bytes / BYTES_PER_SECOND_MIN);
     }
 
-    private Duration whole(long bytes) {
+    private Duration callTimeout(long bytes) {
         return settings.callTimeout().plusSeconds(bytes / BYTES_PER_SECOND_MIN);
     }
 }

@@ -37,50 +37,49 @@ import java.util.Optional;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 
-/// Builds the client of an S3 server from its address.
+/// Builds S3 clients from a store address.
 final class S3Connection {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
-    /// The deadline of the call ends it long before.
-    private static final Duration SILENCE_MAX = Duration.ofHours(24);
+    /// Effectively no socket timeout; the call timeout expires much earlier.
+    private static final Duration SOCKET_TIMEOUT_MAX = Duration.ofHours(24);
 
-    /// Connections beside those of the parts: a listing and downloads while an upload runs.
+    /// Additional connections for listings and downloads during an upload.
     private static final int CONNECTIONS_EXTRA = 28;
 
     private S3Connection() {}
 
-    /// For calls that are answered, or send something, all the time.
+    /// Opens a client for calls that respond promptly or transfer data continuously.
     static S3Client open(StoreAddress.S3 address, StoreSettings settings) {
         return client(address, settings, settings.attemptTimeout());
     }
 
-    /// For the one call on which a server may work long without a sign of life: putting parts
-    /// together, which some do by copying them. Cut off by a short silence and repeated, it meets
-    /// itself.
+    /// Opens a client for completing multipart uploads. Some servers copy the parts and send
+    /// nothing for a long time. A retry after a short socket timeout would collide with the first
+    /// attempt.
     static S3Client openForLongSilence(StoreAddress.S3 address, StoreSettings settings) {
-        return client(address, settings, SILENCE_MAX);
+        return client(address, settings, SOCKET_TIMEOUT_MAX);
     }
 
     private static S3Client client(
-            StoreAddress.S3 address, StoreSettings settings, Duration silence) {
+            StoreAddress.S3 address, StoreSettings settings, Duration socketTimeout) {
         var builder =
                 S3Client.builder()
                         .region(region(address))
                         .credentialsProvider(credentials(settings))
                         .forcePathStyle(address.options().pathStyle())
-                        // Many servers refuse, or store as data, the framing that trailing
-                        // checksums
-                        // bring.
+                        // Many servers reject the chunk framing of trailing checksums, or store it
+                        // as data.
                         .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                         .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                         .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
-                        .httpClientBuilder(httpClient(address, settings, silence))
-                        .overrideConfiguration(patience(settings));
+                        .httpClientBuilder(httpClient(address, settings, socketTimeout))
+                        .overrideConfiguration(timeouts(settings));
         address.options().endpoint().ifPresent(builder::endpointOverride);
         return builder.build();
     }
 
-    private static ClientOverrideConfiguration patience(StoreSettings settings) {
+    private static ClientOverrideConfiguration timeouts(StoreSettings settings) {
         return ClientOverrideConfiguration.builder()
                 .apiCallAttemptTimeout(settings.attemptTimeout())
                 .apiCallTimeout(settings.callTimeout())
@@ -98,13 +97,14 @@ final class S3Connection {
                 .build();
     }
 
-    /// Not built here: the client closes only what it has built.
+    /// Returns a builder, because the S3 client closes only an HTTP client that it has built
+    /// itself.
     private static Apache5HttpClient.Builder httpClient(
-            StoreAddress.S3 address, StoreSettings settings, Duration silence) {
+            StoreAddress.S3 address, StoreSettings settings, Duration socketTimeout) {
         var builder =
                 Apache5HttpClient.builder()
                         .connectionTimeout(CONNECT_TIMEOUT)
-                        .socketTimeout(silence)
+                        .socketTimeout(socketTimeout)
                         .maxConnections(settings.partsInFlight() + CONNECTIONS_EXTRA);
         address.options()
                 .caFile()
@@ -124,7 +124,7 @@ final class S3Connection {
                 .orElseGet(() -> DefaultCredentialsProvider.builder().build());
     }
 
-    /// A server of one's own mostly ignores the region, so there it need not be known.
+    /// Self-hosted servers usually ignore the region, so it is optional with a custom endpoint.
     private static Region region(StoreAddress.S3 address) {
         var options = address.options();
         if (options.region().isPresent()) {
@@ -142,9 +142,9 @@ final class S3Connection {
                         new OperatorException(
                                 Failure.BAD_INPUT,
                                 ErrorCode.STORE_REGION_MISSING,
-                                "the region of %s is not known".formatted(address),
-                                "nothing was read or written",
-                                "give it with --s3-region or AWS_REGION"));
+                                "cannot determine the region of %s".formatted(address),
+                                "Nothing was read or written.",
+                                "set --s3-region or AWS_REGION"));
     }
 
     private static Optional<Region> found(AwsRegionProvider provider) {
@@ -164,16 +164,16 @@ final class S3Connection {
                 store.setCertificateEntry("authority-" + store.size(), certificate);
             }
             if (store.size() == 0) {
-                throw unreadable(caFile, "it holds no certificate", null);
+                throw unreadable(caFile, "it contains no certificates", null);
             }
             var factory =
                     TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
             factory.init(store);
             return factory.getTrustManagers();
         } catch (IOException e) {
-            throw unreadable(caFile, "it cannot be read", e);
+            throw unreadable(caFile, "it is missing or unreadable", e);
         } catch (GeneralSecurityException e) {
-            throw unreadable(caFile, "it is not a PEM file of certificates", e);
+            throw unreadable(caFile, "it is not a PEM certificate file", e);
         }
     }
 
@@ -181,9 +181,9 @@ final class S3Connection {
         return new OperatorException(
                 Failure.BAD_INPUT,
                 ErrorCode.STORE_CA_UNREADABLE,
-                "the CA file %s is of no use: %s".formatted(file, why),
-                "nothing was read or written",
-                "give the PEM file of the store's authority with --s3-ca",
+                "cannot use the CA file %s: %s".formatted(file, why),
+                "Nothing was read or written.",
+                "set --s3-ca to the PEM file of the CA that signed the server's certificate",
                 cause);
     }
 }

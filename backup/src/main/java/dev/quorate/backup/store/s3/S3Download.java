@@ -11,10 +11,10 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// The bytes of an object, read to its very end: a connection that breaks, or ends too early, is
-/// opened again where it was, as long as it is still the same object.
+/// Streams an object. If the connection breaks or ends early, the download resumes at the same
+/// offset, provided that the object has not changed.
 final class S3Download extends InputStream {
-    /// A server that gives this much between two failures is slow, not broken.
+    /// Receiving this much between two failures resets the failure count.
     private static final long PROGRESS_BYTES = 1 << 20;
 
     private static final long PAUSE_MILLIS_FIRST = 100;
@@ -52,15 +52,15 @@ final class S3Download extends InputStream {
         return new S3Download(bucket, name, attempts, offset, first);
     }
 
-    /// Some servers answer a range with other bytes.
+    /// Some servers return a different range than requested.
     private static void checkRange(
-            ResponseInputStream<GetObjectResponse> answer, long offset, String name)
+            ResponseInputStream<GetObjectResponse> response, long offset, String name)
             throws IOException {
-        var range = Objects.requireNonNullElse(answer.response().contentRange(), "");
+        var range = Objects.requireNonNullElse(response.response().contentRange(), "");
         if (offset > 0 && !range.startsWith("bytes %d-".formatted(offset))) {
-            answer.abort();
+            response.abort();
             throw new IOException(
-                    "the server answered to a read of %s from byte %d with range '%s'"
+                    "cannot read %s from byte %d: the server returned range '%s'"
                             .formatted(name, offset, range));
         }
     }
@@ -84,7 +84,8 @@ final class S3Download extends InputStream {
                     position += read;
                     return read;
                 }
-                throw new EOFException("%s ended at byte %d of %d".formatted(name, position, end));
+                throw new EOFException(
+                        "the download of %s ended at byte %d of %d".formatted(name, position, end));
             } catch (AbortedException e) {
                 throw S3Bucket.interruption(S3Operation.GET, e);
             } catch (IOException e) {
@@ -109,14 +110,14 @@ final class S3Download extends InputStream {
         checkRange(current, position, name);
         if (!etag.equals(String.valueOf(current.response().eTag()))) {
             current.abort();
-            throw new IOException("%s was replaced while it was read".formatted(name));
+            throw new IOException("%s was replaced during the download".formatted(name));
         }
     }
 
     @Override
     public void close() throws IOException {
         if (position < end) {
-            // Closing would read the rest.
+            // Closing the stream would download the rest.
             current.abort();
             return;
         }

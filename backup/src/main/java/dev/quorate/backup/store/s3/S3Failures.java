@@ -3,6 +3,7 @@ package dev.quorate.backup.store.s3;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
@@ -25,16 +26,16 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 
-/// Says what an answer of an S3 server, or its silence, means for the person who runs the command.
+/// Translates S3 errors and timeouts into operator errors.
 ///
-/// Messages of servers are shortened and stripped; keys, signatures and credentials never occur in
-/// them, since only codes and the server's own sentence are used.
+/// Only the error code and the server's message are used, truncated and without control characters,
+/// so keys, signatures and credentials never appear in the output.
 final class S3Failures {
     private static final int SERVER_MESSAGE_LENGTH_MAX = 200;
     private static final Pattern EXPECTED_REGION = Pattern.compile("expecting '([a-z0-9-]+)'");
-    private static final String NOTHING_WRITTEN = "no object of the store was changed";
+    private static final String NOTHING_WRITTEN = "No object in the backup store was changed.";
     private static final String PERHAPS_WRITTEN =
-            "the object may or may not have been stored; running the command again is safe";
+            "The object may or may not have been written. It is safe to run the command again.";
 
     private final StoreAddress.S3 address;
     private final Clock clock;
@@ -44,44 +45,48 @@ final class S3Failures {
         this.clock = clock;
     }
 
-    /// @param key the whole key in the bucket, or the prefix that was listed
+    /// @param key the full key in the bucket, or the listed prefix
     OperatorException of(SdkException e, S3Operation operation, String key) {
         return switch (e) {
-            case AwsServiceException answer -> answered(answer, operation, key);
+            case AwsServiceException response -> fromResponse(response, operation, key);
             case ApiCallTimeoutException _, ApiCallAttemptTimeoutException _ ->
                     timedOut(e, operation);
-            default -> silent(e, operation);
+            default -> withoutResponse(e, operation);
         };
     }
 
-    private OperatorException answered(AwsServiceException e, S3Operation operation, String key) {
+    private OperatorException fromResponse(
+            AwsServiceException e, S3Operation operation, String key) {
         return switch (code(e)) {
             case "InvalidAccessKeyId" ->
                     denied(
                             ErrorCode.STORE_KEY_UNKNOWN,
-                            "%s does not know the access key".formatted(server()),
-                            "check AWS_ACCESS_KEY_ID or the profile, and that it belongs to this"
+                            "%s does not recognize the access key (InvalidAccessKeyId)"
+                                    .formatted(server()),
+                            "check that AWS_ACCESS_KEY_ID or the AWS profile is correct for this"
                                     + " server",
                             e);
             case "SignatureDoesNotMatch" ->
                     denied(
                             ErrorCode.STORE_SECRET_WRONG,
-                            "%s says that the secret key does not belong to the access key"
+                            "%s rejected the secret key (SignatureDoesNotMatch)"
                                     .formatted(server()),
-                            "check AWS_SECRET_ACCESS_KEY or the profile",
+                            "check AWS_SECRET_ACCESS_KEY or the AWS profile",
                             e);
             case "ExpiredToken", "TokenRefreshRequired", "InvalidToken" ->
                     denied(
                             ErrorCode.STORE_TOKEN_EXPIRED,
-                            "%s says that the session token has expired or is invalid"
-                                    .formatted(server()),
-                            "log in again, or renew AWS_SESSION_TOKEN together with its keys",
+                            "%s rejected the session token as expired or invalid (%s)"
+                                    .formatted(server(), code(e)),
+                            "log in again, or renew AWS_SESSION_TOKEN and its keys",
                             e);
             case "NoSuchBucket" ->
                     denied(
                             ErrorCode.STORE_BUCKET_MISSING,
-                            "%s has no bucket %s".formatted(server(), address.bucket()),
-                            "check the name, or have its owner make it; Quorate makes no buckets",
+                            "%s has no bucket %s (NoSuchBucket)"
+                                    .formatted(server(), address.bucket()),
+                            "check the bucket name, or create the bucket; Quorate does not create"
+                                    + " buckets",
                             e);
             case "RequestTimeTooSkewed", "RequestExpired", "RequestInTheFuture" -> skewed(e);
             case "PermanentRedirect",
@@ -89,13 +94,13 @@ final class S3Failures {
                     "IllegalLocationConstraintException",
                     "TemporaryRedirect",
                     "Redirect" ->
-                    elsewhere(e);
+                    wrongRegion(e);
             case "QuotaExceeded", "InsufficientCapacity", "XMinioStorageFull" ->
                     denied(
                             ErrorCode.STORE_FULL,
-                            "%s has no room left for bucket %s"
-                                    .formatted(server(), address.bucket()),
-                            "raise its quota, or prune old backups",
+                            "%s has no space left for bucket %s (%s)"
+                                    .formatted(server(), address.bucket(), code(e)),
+                            "raise the quota, or prune old backups",
                             e);
             default -> byStatus(e, operation, key);
         };
@@ -104,7 +109,7 @@ final class S3Failures {
     private OperatorException byStatus(AwsServiceException e, S3Operation operation, String key) {
         var status = e.statusCode();
         if (status == 301 || status == 307 || status == 308) {
-            return elsewhere(e);
+            return wrongRegion(e);
         }
         if (status == 401 || status == 403) {
             return accessDenied(e, operation, key);
@@ -112,26 +117,32 @@ final class S3Failures {
         if (status == 429 || (status >= 500 && status != 501)) {
             return failure(
                     ErrorCode.STORE_BUSY,
-                    "%s answered %s to %d attempts"
-                            .formatted(server(), statusLine(e), Math.max(1, e.numAttempts())),
+                    "%s returned %s after %s"
+                            .formatted(
+                                    server(),
+                                    statusLine(e),
+                                    Text.count(Math.max(1, e.numAttempts()), "attempt")),
                     operation.writes() ? PERHAPS_WRITTEN : NOTHING_WRITTEN,
-                    "wait and run the command again; if it stays so, ask the store's operator",
+                    "wait and run the command again; if the error persists, contact the store's"
+                            + " administrator",
                     e);
         }
         if (status == 400 && code(e).isEmpty() && plain()) {
             return failure(
                     ErrorCode.STORE_NOT_S3,
-                    "%s answered 400 without a word of S3".formatted(server()),
+                    "%s returned 400 without an S3 error code".formatted(server()),
                     NOTHING_WRITTEN,
-                    "if the port speaks TLS write https:// in the endpoint",
+                    "if the port uses TLS, use https:// in --s3-endpoint",
                     e);
         }
         return failure(
                 ErrorCode.STORE_REFUSED,
-                "%s answered %s to %s%s"
-                        .formatted(server(), statusLine(e), operation.permission(), sentence(e)),
+                "%s returned %s for %s%s"
+                        .formatted(
+                                server(), statusLine(e), operation.permission(), messageSuffix(e)),
                 NOTHING_WRITTEN,
-                "check that the endpoint is an S3-compatible server and the bucket's settings",
+                "check that the endpoint is an S3-compatible server, and check the bucket's"
+                        + " settings",
                 e);
     }
 
@@ -140,16 +151,16 @@ final class S3Failures {
         var resource = "arn:aws:s3:::" + address.bucket() + (operation.onBucket() ? "" : "/" + key);
         return denied(
                 ErrorCode.STORE_DENIED,
-                "%s denies %s on %s%s"
-                        .formatted(server(), operation.permission(), resource, sentence(e)),
+                "%s denied %s on %s%s"
+                        .formatted(server(), operation.permission(), resource, messageSuffix(e)),
                 "grant %s on %s%s"
                         .formatted(
                                 operation.permission(),
                                 resource,
                                 operation == S3Operation.GET
-                                        ? ", and s3:ListBucket on arn:aws:s3:::%s, without which"
+                                        ? ", and s3:ListBucket on arn:aws:s3:::%s; without it,"
                                                         .formatted(address.bucket())
-                                                + " a missing object looks like a denied one"
+                                                + " S3 reports a missing object as denied"
                                         : ""),
                 e);
     }
@@ -161,19 +172,20 @@ final class S3Failures {
                         .map(theirs -> Duration.between(theirs, clock.instant()));
         var howMuch =
                 offset.map(difference ->
-                                "%d s %s"
+                                "%s %s"
                                         .formatted(
-                                                difference.abs().toSeconds(),
+                                                Text.duration(difference.abs()),
                                                 difference.isNegative() ? "behind" : "ahead of"))
                         .orElse("too far from");
         return denied(
                 ErrorCode.STORE_CLOCK_SKEW,
-                "the clock of this machine is %s that of %s".formatted(howMuch, server()),
-                "set this machine's clock (chronyc makestep, or timedatectl set-ntp true)",
+                "this machine's clock is %s the clock of %s (%s)"
+                        .formatted(howMuch, server(), code(e)),
+                "synchronize this machine's clock (chronyc makestep, or timedatectl set-ntp true)",
                 e);
     }
 
-    private OperatorException elsewhere(AwsServiceException e) {
+    private OperatorException wrongRegion(AwsServiceException e) {
         var region =
                 header(e, "x-amz-bucket-region")
                         .or(() ->
@@ -182,33 +194,34 @@ final class S3Failures {
                                         .map(found -> found.group(1)));
         return denied(
                 ErrorCode.STORE_REGION_WRONG,
-                "bucket %s does not lie in the region that was asked%s (%s)"
+                "bucket %s is not in the configured region%s (%s)"
                         .formatted(
                                 address.bucket(),
                                 region.map(name -> ", but in " + name).orElse(""),
                                 statusLine(e)),
-                region.map("give --s3-region %s, and no --s3-endpoint of another region"::formatted)
-                        .orElse("give the bucket's region with --s3-region"),
+                region.map(name ->
+                                "set --s3-region %s, and remove any --s3-endpoint for another region"
+                                        .formatted(name))
+                        .orElse("set --s3-region to the bucket's region"),
                 e);
     }
 
     private OperatorException timedOut(Throwable e, S3Operation operation) {
         return failure(
                 ErrorCode.STORE_TIMEOUT,
-                "%s did not answer in time".formatted(server()),
+                "the request to %s timed out".formatted(server()),
                 operation.writes() ? PERHAPS_WRITTEN : NOTHING_WRITTEN,
                 "check the network and the endpoint, then run the command again",
                 e);
     }
 
-    /// No answer at all: the cause of the cause tells why.
-    private OperatorException silent(SdkException e, S3Operation operation) {
+    /// Translates a failure without a response by searching its chain of causes.
+    private OperatorException withoutResponse(SdkException e, S3Operation operation) {
         if (String.valueOf(e.getMessage()).contains("Unable to load credentials")) {
             return denied(
                     ErrorCode.STORE_NO_CREDENTIALS,
-                    "no keys for %s were found".formatted(server()),
-                    "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or name a profile with"
-                            + " AWS_PROFILE",
+                    "no credentials found for %s".formatted(server()),
+                    "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or set AWS_PROFILE",
                     e);
         }
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
@@ -222,11 +235,14 @@ final class S3Failures {
                 case SocketTimeoutException _ -> {
                     return timedOut(e, operation);
                 }
-                case ConnectException _ -> {
+                case ConnectException refused -> {
+                    // The HTTP client prefixes the reason with the address.
+                    var reason = String.valueOf(refused.getMessage()).replaceFirst(".*: ", "");
                     return denied(
                             ErrorCode.STORE_CONNECTION_REFUSED,
-                            "nothing listens at %s".formatted(server()),
-                            "check host and port of --s3-endpoint, and that the server runs",
+                            "cannot reach %s: %s".formatted(server(), reason),
+                            "check the host and port in --s3-endpoint, and that the server is"
+                                    + " running",
                             e);
                 }
                 default -> {}
@@ -234,10 +250,10 @@ final class S3Failures {
         }
         return failure(
                 ErrorCode.STORE_UNREACHABLE,
-                "%s gave no answer that could be read: %s".formatted(server(), shortened(e)),
+                "no valid response from %s: %s".formatted(server(), shortened(e)),
                 operation.writes() ? PERHAPS_WRITTEN : NOTHING_WRITTEN,
                 plain()
-                        ? "check the endpoint; if its port speaks TLS write https://"
+                        ? "check --s3-endpoint; if the port uses TLS, use https://"
                         : "check the network and the endpoint",
                 e);
     }
@@ -245,14 +261,14 @@ final class S3Failures {
     private OperatorException unknownHost(SdkException e) {
         var hint =
                 address.options().endpoint().isEmpty()
-                        ? "check the region and the machine's DNS"
+                        ? "check the region and this machine's DNS settings"
                         : address.options().pathStyle()
-                                ? "check the host of --s3-endpoint and the machine's DNS"
-                                : "check the host of --s3-endpoint; a server without a host name"
-                                        + " for every bucket needs --s3-path-style";
+                                ? "check the host in --s3-endpoint and this machine's DNS settings"
+                                : "check the host in --s3-endpoint; add --s3-path-style if the"
+                                        + " server has no DNS name for each bucket";
         return denied(
                 ErrorCode.STORE_HOST_UNKNOWN,
-                "the host of %s has no address in DNS".formatted(server()),
+                "cannot reach %s: unknown host".formatted(server()),
                 hint,
                 e);
     }
@@ -262,30 +278,28 @@ final class S3Failures {
         if (message.contains("PKIX") || message.contains("unable to find valid certification")) {
             return denied(
                     ErrorCode.STORE_TLS_UNTRUSTED,
-                    "the certificate of %s is not signed by an authority that is trusted here"
-                            .formatted(server()),
-                    "give the authority's certificate with --s3-ca FILE",
+                    "the certificate of %s is not signed by a trusted CA".formatted(server()),
+                    "provide the CA certificate with --s3-ca FILE",
                     e);
         }
         if (tls instanceof SSLPeerUnverifiedException || message.contains("subject alternative")) {
             return denied(
                     ErrorCode.STORE_TLS_NAME,
-                    "the certificate of %s is for another name: %s"
-                            .formatted(server(), cut(message)),
-                    "write the endpoint with a name that its certificate has",
+                    "the certificate of %s does not match the host name: %s"
+                            .formatted(server(), truncate(message)),
+                    "use a host name from the certificate in --s3-endpoint",
                     e);
         }
         if (message.contains("Unsupported or unrecognized SSL message")) {
             return denied(
                     ErrorCode.STORE_TLS_MISSING,
-                    "%s does not speak TLS on this port".formatted(server()),
-                    "write http:// in the endpoint if it is meant to be unencrypted, or its TLS"
-                            + " port",
+                    "%s does not use TLS on this port".formatted(server()),
+                    "use the TLS port in --s3-endpoint, or http:// for an unencrypted connection",
                     e);
         }
         return denied(
                 ErrorCode.STORE_TLS_FAILED,
-                "no TLS connection to %s: %s".formatted(server(), cut(message)),
+                "TLS handshake with %s failed: %s".formatted(server(), truncate(message)),
                 "check the endpoint and the server's certificate",
                 e);
     }
@@ -304,8 +318,8 @@ final class S3Failures {
     private String server() {
         return address.options()
                 .endpoint()
-                .map(endpoint -> "the store at " + endpoint)
-                .orElse("the store " + address);
+                .map(endpoint -> "S3 at " + endpoint)
+                .orElse("S3 at " + address);
     }
 
     private boolean plain() {
@@ -344,8 +358,8 @@ final class S3Failures {
         return (e.statusCode() + " " + code(e)).strip();
     }
 
-    private static String sentence(AwsServiceException e) {
-        var message = cut(serverMessage(e));
+    private static String messageSuffix(AwsServiceException e) {
+        var message = truncate(serverMessage(e));
         return message.isEmpty() ? "" : " (%s)".formatted(message);
     }
 
@@ -354,10 +368,10 @@ final class S3Failures {
         while (root.getCause() != null) {
             root = root.getCause();
         }
-        return cut(root.getClass().getSimpleName() + ": " + root.getMessage());
+        return truncate(root.getClass().getSimpleName() + ": " + root.getMessage());
     }
 
-    private static String cut(String text) {
+    private static String truncate(String text) {
         var line = text.replaceAll("\\p{Cntrl}+", " ").strip();
         return line.length() <= SERVER_MESSAGE_LENGTH_MAX
                 ? line

@@ -18,7 +18,7 @@ import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Queue;
 
-/// The objects below a folder, one page in memory at a time.
+/// Iterates over the objects under a folder, holding one page in memory.
 final class S3Listing implements Iterator<StoredObject> {
     private static final int PAGE_KEYS = 1000;
 
@@ -34,7 +34,7 @@ final class S3Listing implements Iterator<StoredObject> {
         this.folder = folder;
     }
 
-    /// Fetches the first page, so that a listing that is not allowed fails here.
+    /// Fetches the first page immediately, so that a denied listing fails here.
     static S3Listing open(S3Bucket bucket, String folder) throws IOException {
         var listing = new S3Listing(bucket, folder);
         listing.fetch();
@@ -62,30 +62,30 @@ final class S3Listing implements Iterator<StoredObject> {
     }
 
     private void fetch() throws IOException {
-        var answer = bucket.list(folder, continuation, PAGE_KEYS);
-        for (var object : answer.contents()) {
+        var response = bucket.list(folder, continuation, PAGE_KEYS);
+        for (var object : response.contents()) {
             add(object);
         }
-        var following = answer.nextContinuationToken();
-        complete = !Boolean.TRUE.equals(answer.isTruncated());
+        var following = response.nextContinuationToken();
+        complete = !Boolean.TRUE.equals(response.isTruncated());
         if (!complete && following == null) {
             throw unusable(
                     ErrorCode.STORE_LIST_CUT_OFF,
-                    "a part of its objects, and not how to go on",
-                    "use a server that knows ListObjectsV2");
+                    "it is truncated but has no continuation token",
+                    "use a server that supports ListObjectsV2");
         }
         if (!complete && Objects.equals(following, continuation)) {
-            throw unordered("the same page again");
+            throw unordered("the server returned the same page twice");
         }
         continuation = following;
     }
 
-    /// A listing that was changed under way may show a key twice; one that is out of order cannot
-    /// be trusted to be whole.
+    /// Skips duplicates, which can occur if the bucket changes during the listing. Rejects keys out
+    /// of order, because such a listing may be incomplete.
     private void add(S3Object object) {
         var order = object.key().compareTo(last);
         if (order < 0) {
-            throw unordered("%s after %s".formatted(object.key(), last));
+            throw unordered("keys are out of order (%s after %s)".formatted(object.key(), last));
         }
         if (order > 0) {
             ObjectKey.ofListed(bucket.relative(object.key()))
@@ -99,15 +99,16 @@ final class S3Listing implements Iterator<StoredObject> {
         return unusable(
                 ErrorCode.STORE_LIST_UNORDERED,
                 what,
-                "use a server (a general purpose bucket) that lists keys in their order");
+                "use a server or bucket type that lists keys in order, such as an S3 general"
+                        + " purpose bucket");
     }
 
     private static OperatorException unusable(ErrorCode code, String what, String remedy) {
         return new OperatorException(
                 Failure.STORE_UNREACHABLE,
                 code,
-                "the store listed %s".formatted(what),
-                "no object of the store was changed",
+                "invalid listing from the backup store: %s".formatted(what),
+                "No object in the backup store was changed.",
                 remedy);
     }
 }

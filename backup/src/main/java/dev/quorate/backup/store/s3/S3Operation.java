@@ -1,6 +1,6 @@
 package dev.quorate.backup.store.s3;
 
-/// What is asked of an S3 server, and the right that it takes.
+/// The S3 operations in use, with the permission that each requires.
 enum S3Operation {
     LIST("s3:ListBucket", false),
     GET("s3:GetObject", false),
@@ -17,7 +17,7 @@ enum S3Operation {
         this.writes = writes;
     }
 
-    /// The action to grant in a policy, on the bucket or on its objects.
+    /// Returns the policy action to grant, on the bucket or on its objects.
     String permission() {
         return permission;
     }

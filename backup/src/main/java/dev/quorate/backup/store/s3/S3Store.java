@@ -31,10 +31,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
-/// A store in a bucket of an S3-compatible server.
+/// A backup store in an S3-compatible bucket.
 ///
-/// Any answer can be lost, and the client then repeats its call. So a 412 may be the echo of one's
-/// own success: before it is called a conflict, what is there is read back and compared.
+/// The client retries a call whose response was lost, so a 412 can result from its own successful
+/// attempt. The existing object is therefore read back and compared before a conflict is reported.
 public final class S3Store implements BackupStore {
     private static final int CONFLICT_ATTEMPTS_MAX = 5;
     private static final long CONFLICT_PAUSE_MILLIS_FIRST = 50;
@@ -44,7 +44,7 @@ public final class S3Store implements BackupStore {
     private final StoreSettings settings;
     private final ConditionalPutProbe probe;
     private final StaleUploads stale;
-    private volatile boolean reached;
+    private volatile boolean accessChecked;
     private volatile Optional<Duration> clockAhead = Optional.empty();
 
     public S3Store(StoreAddress.S3 address, StoreSettings settings) {
@@ -58,56 +58,56 @@ public final class S3Store implements BackupStore {
     @Override
     public PutResult put(ObjectKey key, ObjectSource source, PutCondition condition)
             throws IOException, InterruptedException {
-        reach();
+        checkAccess();
         try (var upload = new S3Upload(bucket, key.text(), settings, stale)) {
             var out = new DigestingOutput(upload);
             source.writeTo(out);
             upload.finish();
-            var measure = out.digest();
+            var digest = out.digest();
             return switch (condition) {
-                case ALWAYS -> replace(upload, key, measure);
-                case IF_ABSENT -> putIfAbsent(upload, key, measure);
+                case ALWAYS -> replace(upload, key, digest);
+                case IF_ABSENT -> putIfAbsent(upload, key, digest);
             };
         }
     }
 
-    private PutResult replace(S3Upload upload, ObjectKey key, ContentDigest measure)
+    private PutResult replace(S3Upload upload, ObjectKey key, ContentDigest digest)
             throws IOException {
         if (upload.publish(false) == WriteOutcome.GONE
-                && !compare(key, measure).filter(Stored.class::isInstance).isPresent()) {
+                && !compare(key, digest).filter(Stored.class::isInstance).isPresent()) {
             throw vanished(key);
         }
-        return stored(measure);
+        return stored(digest);
     }
 
-    private PutResult putIfAbsent(S3Upload upload, ObjectKey key, ContentDigest measure)
+    private PutResult putIfAbsent(S3Upload upload, ObjectKey key, ContentDigest digest)
             throws IOException {
         var conditions = upload.inParts() ? probe.ofMultipart() : probe.ofPut();
         return switch (conditions) {
-            case HONOURED -> publishIfAbsent(upload, key, measure);
-            case REFUSED, IGNORED -> lookAndPublish(upload, key, measure);
+            case HONOURED -> publishIfAbsent(upload, key, digest);
+            case REFUSED, IGNORED -> checkAndPublish(upload, key, digest);
         };
     }
 
-    private PutResult publishIfAbsent(S3Upload upload, ObjectKey key, ContentDigest measure)
+    private PutResult publishIfAbsent(S3Upload upload, ObjectKey key, ContentDigest digest)
             throws IOException {
         for (var attempt = 0; attempt < CONFLICT_ATTEMPTS_MAX; attempt++) {
             switch (upload.publish(true)) {
                 case WRITTEN -> {
-                    return stored(measure);
+                    return stored(digest);
                 }
                 case UNSUPPORTED -> {
-                    return lookAndPublish(upload, key, measure);
+                    return checkAndPublish(upload, key, digest);
                 }
                 case GONE -> {
-                    return compare(key, measure).orElseThrow(() -> vanished(key));
+                    return compare(key, digest).orElseThrow(() -> vanished(key));
                 }
                 case EXISTS, CONFLICT -> {
-                    var found = compare(key, measure);
+                    var found = compare(key, digest);
                     if (found.isPresent()) {
                         return found.get();
                     }
-                    // The other writer is not done yet, or its object was deleted since.
+                    // The other writer has not finished, or its object has since been deleted.
                     LockSupport.parkNanos(
                             TimeUnit.MILLISECONDS.toNanos(CONFLICT_PAUSE_MILLIS_FIRST << attempt));
                 }
@@ -116,45 +116,45 @@ public final class S3Store implements BackupStore {
         throw vanished(key);
     }
 
-    /// The best that can be done on a server without conditions.
-    private PutResult lookAndPublish(S3Upload upload, ObjectKey key, ContentDigest measure)
+    /// Emulates a conditional write on a server that does not support them.
+    private PutResult checkAndPublish(S3Upload upload, ObjectKey key, ContentDigest digest)
             throws IOException {
-        var before = compare(key, measure);
+        var before = compare(key, digest);
         if (before.isPresent()) {
             return before.get();
         }
         upload.publish(false);
-        return compare(key, measure).orElseThrow(() -> vanished(key));
+        return compare(key, digest).orElseThrow(() -> vanished(key));
     }
 
-    /// Whether what is there is what was sent; empty when nothing is there.
-    private Optional<PutResult> compare(ObjectKey key, ContentDigest measure) throws IOException {
+    /// Compares the existing object with the uploaded content. Returns empty if there is no object.
+    private Optional<PutResult> compare(ObjectKey key, ContentDigest digest) throws IOException {
         var existing = find(key);
         if (existing.isEmpty()) {
             return Optional.empty();
         }
-        if (existing.get().bytes() != measure.bytes()) {
+        if (existing.get().bytes() != digest.bytes()) {
             return Optional.of(new AlreadyThere(existing.get()));
         }
         try (var in = open(key, 0)) {
             return Optional.of(
-                    ContentDigest.of(in).equals(measure)
-                            ? stored(measure)
+                    ContentDigest.of(in).equals(digest)
+                            ? stored(digest)
                             : new AlreadyThere(existing.get()));
         } catch (NoSuchFileException _) {
             return Optional.empty();
         }
     }
 
-    private static Stored stored(ContentDigest measure) {
-        return new Stored(measure.bytes(), measure.sha256());
+    private static Stored stored(ContentDigest digest) {
+        return new Stored(digest.bytes(), digest.sha256());
     }
 
     @Override
     public InputStream open(ObjectKey key, long offset) throws IOException {
-        reach();
+        checkAccess();
         if (offset > 0) {
-            // Servers answer 416 to a read that begins at the end.
+            // Servers return 416 for a read that starts at the end.
             var bytes =
                     find(key)
                             .orElseThrow(() -> new NoSuchFileException(bucket.key(key.text())))
@@ -171,7 +171,7 @@ public final class S3Store implements BackupStore {
     private static void checkOffset(boolean inside, long offset, ObjectKey key) {
         if (!inside) {
             throw new IllegalArgumentException(
-                    "offset %d lies outside of %s".formatted(offset, key));
+                    "offset %d is out of range for %s".formatted(offset, key));
         }
     }
 
@@ -181,7 +181,7 @@ public final class S3Store implements BackupStore {
             KeyPrefix.key(folder);
         }
         var listing = S3Listing.open(bucket, folder);
-        reached = true;
+        accessChecked = true;
         return StreamSupport.stream(
                 Spliterators.spliteratorUnknownSize(
                         listing, Spliterator.ORDERED | Spliterator.NONNULL | Spliterator.DISTINCT),
@@ -190,14 +190,14 @@ public final class S3Store implements BackupStore {
 
     @Override
     public Optional<StoredObject> find(ObjectKey key) throws IOException {
-        reach();
+        checkAccess();
         return bucket.head(key.text())
                 .map(head -> new StoredObject(key, head.contentLength(), head.lastModified()));
     }
 
     @Override
     public void delete(ObjectKey key) throws IOException {
-        reach();
+        checkAccess();
         bucket.delete(key.text());
     }
 
@@ -206,21 +206,22 @@ public final class S3Store implements BackupStore {
         return probe.found();
     }
 
-    /// Asks once for something whose refusal has a body: an answer to HEAD has none, so that a
+    /// Checks access once with a listing, whose errors have a body. HEAD responses have none, so a
     /// wrong key or a missing bucket would look like a missing object.
-    private void reach() throws IOException {
-        if (!reached) {
+    private void checkAccess() throws IOException {
+        if (!accessChecked) {
             var asked = Instant.now();
             var answer = bucket.list("", null, 1).sdkHttpResponse();
             clockAhead =
                     answer.firstMatchingHeader("Date")
                             .flatMap(S3Failures::httpDate)
                             .map(theirs -> ahead(asked, Instant.now(), theirs));
-            reached = true;
+            accessChecked = true;
         }
     }
 
-    /// The server looked at its clock in between, and told it in whole seconds.
+    /// Returns the smallest possible skew, given that the server read its clock during the request
+    /// and truncated it to seconds.
     private static Duration ahead(Instant asked, Instant answered, Instant theirs) {
         if (answered.isBefore(theirs)) {
             return Duration.between(theirs, answered);
@@ -238,9 +239,9 @@ public final class S3Store implements BackupStore {
         return new OperatorException(
                 Failure.STORE_UNREACHABLE,
                 ErrorCode.STORE_WRITE_LOST,
-                "%s/%s was sent, but the store does not show it".formatted(address, key),
-                "no other object was changed",
-                "run the command again; it is safe");
+                "%s/%s was uploaded, but the store does not return it".formatted(address, key),
+                "No other object was changed.",
+                "run the command again");
     }
 
     @Override

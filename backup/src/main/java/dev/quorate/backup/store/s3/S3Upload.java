@@ -22,11 +22,11 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// One object on its way to an S3 server: kept in memory while it fits into one part, sent in parts
-/// as soon as it does not.
+/// Uploads one object. It is buffered while it fits in one part, and sent as a multipart upload
+/// otherwise.
 ///
-/// Memory is the part that is being filled and the bytes in flight, which together stay below
-/// (`partsInFlight` + 1) parts until a single part outgrows that.
+/// The current part and the parts in flight together use less than (`partsInFlight` + 1) parts of
+/// memory, until a single part grows beyond that.
 final class S3Upload implements ByteSink, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(S3Upload.class);
     private static final int BUFFER_BYTES_FIRST = 64 << 10;
@@ -82,7 +82,7 @@ final class S3Upload implements ByteSink, AutoCloseable {
         }
     }
 
-    /// Sends what is left. After it the object can be published.
+    /// Sends the remaining data. The object can then be published.
     void finish() throws IOException {
         if (uploadId.isEmpty()) {
             return;
@@ -96,7 +96,7 @@ final class S3Upload implements ByteSink, AutoCloseable {
         return uploadId.isPresent();
     }
 
-    /// Makes the object visible, if the server lets it.
+    /// Asks the server to make the object visible.
     WriteOutcome publish(boolean ifAbsent) throws IOException {
         var outcome =
                 uploadId.isEmpty()
@@ -128,7 +128,7 @@ final class S3Upload implements ByteSink, AutoCloseable {
     private void sendPart() throws IOException {
         throwFailure();
         if (partNumber > PartSizes.PARTS_MAX) {
-            throw new IllegalStateException("an object larger than 5 TiB");
+            throw new IllegalStateException("the object is larger than 5 TiB");
         }
         if (uploadId.isEmpty()) {
             stale.sweepOnce(name, Instant.now());
@@ -164,7 +164,7 @@ final class S3Upload implements ByteSink, AutoCloseable {
             bytesInFlight.acquire(permits);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            var interruption = new InterruptedIOException("interrupted while parts were sent");
+            var interruption = new InterruptedIOException("interrupted while uploading parts");
             interruption.initCause(e);
             throw interruption;
         }
@@ -179,7 +179,7 @@ final class S3Upload implements ByteSink, AutoCloseable {
         }
     }
 
-    /// Without a publication, nothing stays on the server.
+    /// Aborts the upload unless it was published.
     @Override
     public void close() {
         var interrupted = Thread.interrupted();
@@ -199,10 +199,12 @@ final class S3Upload implements ByteSink, AutoCloseable {
     private void abandon() {
         senders.shutdownNow();
         try {
-            // A part that arrives after the abort would stay for ever.
+            // A part that arrives after the abort would be stored forever.
             if (!senders.awaitTermination(
                     settings.attemptTimeout().toMillis(), TimeUnit.MILLISECONDS)) {
-                LOG.atDebug().addKeyValue("name", name).log("parts still under way at the abort");
+                LOG.atDebug()
+                        .addKeyValue("name", name)
+                        .log("aborting upload with parts still in flight");
             }
             if (uploadId.isPresent()) {
                 bucket.abortUpload(bucket.key(name), uploadId.get());
@@ -210,7 +212,10 @@ final class S3Upload implements ByteSink, AutoCloseable {
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         } catch (IOException | RuntimeException e) {
-            LOG.atDebug().addKeyValue("name", name).setCause(e).log("left for a later sweep");
+            LOG.atDebug()
+                    .addKeyValue("name", name)
+                    .setCause(e)
+                    .log("cannot abort upload; leaving it for later cleanup");
         }
     }
 }

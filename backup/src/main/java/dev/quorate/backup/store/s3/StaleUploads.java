@@ -13,8 +13,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Aborts what crashed writers have left half uploaded of a cluster: invisible, but paid for.
-/// Others may use the same bucket, so nothing beside its folder is touched.
+/// Aborts the incomplete multipart uploads that crashed writers left in a cluster's folder. They
+/// are invisible but still billed. Other folders are not touched, because the bucket may be shared.
 final class StaleUploads {
     private static final Logger LOG = LoggerFactory.getLogger(StaleUploads.class);
 
@@ -27,9 +27,9 @@ final class StaleUploads {
         this.abandonedAfter = abandonedAfter;
     }
 
-    /// Once for each opened store. A server that does not let us is none of the writer's business.
+    /// Runs once per opened store. Errors are only logged, so that they do not fail the write.
     ///
-    /// @param name that is about to be written
+    /// @param name the object that is about to be written
     void sweepOnce(String name, Instant now) throws IOException {
         if (!swept.compareAndSet(false, true)) {
             return;
@@ -38,22 +38,22 @@ final class StaleUploads {
             sweep(name.substring(0, name.indexOf('/') + 1), now);
             sweep(ConditionalPutProbe.NAME, now);
         } catch (OperatorException e) {
-            LOG.atDebug().setCause(e).log("stale uploads left alone");
+            LOG.atDebug().setCause(e).log("cannot clean up stale uploads");
         }
     }
 
-    private void sweep(String beginning, Instant now) throws IOException {
-        for (var upload : bucket.uploads(beginning)) {
-            if (ours(upload, beginning) && upload.initiated().plus(abandonedAfter).isBefore(now)) {
+    private void sweep(String namePrefix, Instant now) throws IOException {
+        for (var upload : bucket.uploads(namePrefix)) {
+            if (ours(upload, namePrefix) && upload.initiated().plus(abandonedAfter).isBefore(now)) {
                 bucket.abortUpload(upload.key(), upload.uploadId());
             }
         }
     }
 
-    /// Some servers list more than they were asked for.
-    private boolean ours(MultipartUpload upload, String beginning) {
-        if (beginning.isEmpty()
-                || !upload.key().startsWith(bucket.key(beginning))
+    /// Some servers ignore the requested prefix.
+    private boolean ours(MultipartUpload upload, String namePrefix) {
+        if (namePrefix.isEmpty()
+                || !upload.key().startsWith(bucket.key(namePrefix))
                 || upload.initiated() == null) {
             return false;
         }

@@ -1,14 +1,16 @@
 package dev.quorate.backup.store.s3;
 
-/// How a server answered to a write, as far as the writer can go on from there.
+/// The responses to a write that the caller can handle.
 enum WriteOutcome {
     WRITTEN,
-    /// 412: the condition did not hold. Perhaps by this very write, when its first answer was lost.
+    /// 412: the object exists. A retry gets this too if the first attempt succeeded and its
+    /// response was lost.
     EXISTS,
-    /// 409: another write of the same key is under way.
+    /// 409: another write to the same key is in progress.
     CONFLICT,
-    /// 404: the upload of parts is over, perhaps by this very call, when its first answer was lost.
+    /// 404: the multipart upload no longer exists. A retry gets this too if the first attempt
+    /// completed it.
     GONE,
-    /// 501 or 400: the server has no conditional writes.
+    /// 501 or 400: the server does not support conditional writes.
     UNSUPPORTED
 }

@@ -33,7 +33,7 @@ final class BoltFileTest {
     @TempDir Path directory;
 
     @Test
-    void readsAWholeSnapshot() throws Exception {
+    void readsIntactSnapshot() throws Exception {
         var report = Reading.sound(SnapshotBuilder.small().build().write(directory));
 
         assertThat(report.revision()).isEqualTo(15);
@@ -55,8 +55,7 @@ final class BoltFileTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1024, 2048, 4096, 8192, 16384, 32768, 65536})
-    void findsTheSecondMetaPageOfEveryPageSizeWhenTheFirstIsDamaged(int pageBytes)
-            throws Exception {
+    void findsSecondMetaPageWhenFirstIsCorrupt(int pageBytes) throws Exception {
         var file =
                 SnapshotBuilder.small()
                         .pageBytes(pageBytes)
@@ -77,7 +76,7 @@ final class BoltFileTest {
     }
 
     @Test
-    void namesADamagedSecondMetaPageThatEtcdOverlooks() throws Exception {
+    void reportsCorruptSecondMetaPageThatEtcdIgnores() throws Exception {
         var file = SnapshotBuilder.small().build().flip(4096 + 60, 0).sealTrailer();
 
         assertThat(Reading.findings(file.write(directory)))
@@ -86,14 +85,14 @@ final class BoltFileTest {
     }
 
     @Test
-    void refusesAFileWithoutAValidMetaPage() throws Exception {
+    void rejectsFileWithoutValidMetaPage() throws Exception {
         var file = SnapshotBuilder.small().build().flip(40, 3).flip(4096 + 40, 3);
 
         assertThat(Reading.kinds(file.write(directory))).containsExactly(Kind.META_INVALID);
     }
 
     @Test
-    void takesTheMetaPageOfTheNewerTransaction() throws Exception {
+    void usesMetaPageOfNewerTransaction() throws Exception {
         var file = SnapshotBuilder.small().build();
         file.setLong(64, 9).setLong(32, 999).setLong(4096 + 64, 10).sealMeta().sealTrailer();
 
@@ -105,7 +104,7 @@ final class BoltFileTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 1, 999, -1, Long.MIN_VALUE})
-    void refusesARootPageThatCannotBeEvenUnderASoundChecksum(long root) throws Exception {
+    void rejectsInvalidRootPageDespiteValidChecksum(long root) throws Exception {
         var file = SnapshotBuilder.small().build().setLong(32, root).sealMeta().sealTrailer();
 
         assertThat(Reading.kinds(file.write(directory))).containsExactly(Kind.META_INVALID);
@@ -113,7 +112,7 @@ final class BoltFileTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 1, 3, 512, 3000, 131072, 1L << 31})
-    void refusesAPageSizeThatBboltDoesNotWrite(long pageBytes) throws Exception {
+    void rejectsInvalidPageSize(long pageBytes) throws Exception {
         var file = SnapshotBuilder.small().build().setInt(24, pageBytes);
         file.setInt(4096 + 24, pageBytes).sealMeta().sealTrailer();
 
@@ -122,7 +121,7 @@ final class BoltFileTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 2, -5, Long.MAX_VALUE})
-    void refusesAnAbsurdNumberOfPages(long pages) throws Exception {
+    void rejectsInvalidPageCount(long pages) throws Exception {
         var file = SnapshotBuilder.small().build().setLong(56, pages).sealMeta().sealTrailer();
 
         assertThat(Reading.kinds(file.write(directory))).containsExactly(Kind.META_INVALID);
@@ -130,14 +129,14 @@ final class BoltFileTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1_000, 1L << 30, 1L << 40})
-    void callsAFileTruncatedWhenItHasFewerPagesThanItSays(long pages) throws Exception {
+    void reportsTruncationWhenPagesAreMissing(long pages) throws Exception {
         var file = SnapshotBuilder.small().build().setLong(56, pages).sealMeta().sealTrailer();
 
         assertThat(Reading.kinds(file.write(directory))).containsExactly(Kind.TRUNCATED);
     }
 
     @Test
-    void callsAFileTruncatedAtEveryPageBorder() throws Exception {
+    void reportsTruncationAtEveryPageBoundary() throws Exception {
         int pages = SnapshotBuilder.small().build().pages();
 
         for (int page = 1; page < pages; page++) {
@@ -147,7 +146,7 @@ final class BoltFileTest {
     }
 
     @Test
-    void callsAFileTruncatedAtAnyByteWithinItsPages() throws Exception {
+    void reportsTruncationWithinPage() throws Exception {
         var whole = SnapshotBuilder.small().build();
         var random = new Random(5);
 
@@ -159,7 +158,7 @@ final class BoltFileTest {
     }
 
     @Test
-    void callsAFileTruncatedWithinItsTrailer() throws Exception {
+    void reportsTruncationWithinTrailer() throws Exception {
         int end = SnapshotBuilder.small().build().length();
 
         for (int missing = 1; missing < 32; missing++) {
@@ -169,7 +168,7 @@ final class BoltFileTest {
     }
 
     @Test
-    void tellsAMissingTrailerFromAWrongOne() throws Exception {
+    void distinguishesMissingFromWrongTrailer() throws Exception {
         var whole = SnapshotBuilder.small().build();
         int end = whole.length();
 
@@ -183,7 +182,7 @@ final class BoltFileTest {
     }
 
     @Test
-    void acceptsSparePagesAtTheEndOfADatabaseFromADataDirectory() throws Exception {
+    void acceptsSparePagesInDatabaseFromDataDirectory() throws Exception {
         var database = SnapshotBuilder.small().build();
         int end = database.length();
         var file = database.resize(end - 32).resize(end - 32 + 3 * 4096).write(directory);
@@ -193,7 +192,7 @@ final class BoltFileTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 31, 100, 480, 512, 4064, 4096, 5000})
-    void namesBytesThatFollowTheTrailer(int more) throws Exception {
+    void reportsBytesAfterTrailer(int more) throws Exception {
         var snapshot = SnapshotBuilder.small().build();
         int end = snapshot.length();
         var file = snapshot.resize(end + more).setByte(end, 1).write(directory);
@@ -203,7 +202,7 @@ final class BoltFileTest {
     }
 
     @Test
-    void refusesAnEmptyFile() throws Exception {
+    void rejectsEmptyFile() throws Exception {
         var finding = only(Files.write(directory.resolve("empty"), new byte[0]));
 
         assertThat(finding.kind()).isEqualTo(Kind.EMPTY);
@@ -212,7 +211,7 @@ final class BoltFileTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 16, 31, 32, 79, 80, 512, 4096, 4128, 70_000})
-    void refusesZeros(int length) throws Exception {
+    void rejectsZeros(int length) throws Exception {
         var finding = only(Files.write(directory.resolve("zeros"), new byte[length]));
 
         assertThat(finding.kind()).isEqualTo(Kind.NOT_A_SNAPSHOT);
@@ -221,21 +220,21 @@ final class BoltFileTest {
 
     @ParameterizedTest
     @ValueSource(ints = {31, 32, 79})
-    void callsTheFirstBytesOfASnapshotTruncated(int length) throws Exception {
+    void reportsTruncationWithinFirstMetaPage(int length) throws Exception {
         var file = SnapshotBuilder.small().build().resize(length).write(directory);
 
         assertThat(Reading.kinds(file)).containsExactly(Kind.TRUNCATED);
     }
 
     @Test
-    void refusesText() throws Exception {
+    void rejectsText() throws Exception {
         var file = Files.writeString(directory.resolve("text"), "a list of groceries\n".repeat(99));
 
         assertThat(only(file).kind()).isEqualTo(Kind.NOT_A_SNAPSHOT);
     }
 
     @Test
-    void saysThatAFileIsCompressed() throws Exception {
+    void recognizesCompressedFile() throws Exception {
         var packed = new ByteArrayOutputStream();
         try (var gzip = new GZIPOutputStream(packed)) {
             gzip.write(SnapshotBuilder.small().build().array());
@@ -247,7 +246,7 @@ final class BoltFileTest {
     }
 
     @Test
-    void refusesAFileOfABigEndianMachine() throws Exception {
+    void rejectsBigEndianFile() throws Exception {
         var file = SnapshotBuilder.small().build().setInt(16, 0xEDDA0CEDL);
         file.setInt(4096 + 16, 0xEDDA0CEDL);
 
@@ -260,14 +259,14 @@ final class BoltFileTest {
     }
 
     @Test
-    void refusesAnotherFormatVersion() throws Exception {
+    void rejectsOtherFormatVersion() throws Exception {
         var file = SnapshotBuilder.small().build().setInt(20, 3).setInt(4096 + 20, 3).sealMeta();
 
         assertThat(Reading.kinds(file.write(directory))).containsExactly(Kind.FORMAT_UNSUPPORTED);
     }
 
     @Test
-    void refusesASparseTerabyteAtOnce() throws Exception {
+    void rejectsSparseTerabyteFileQuickly() throws Exception {
         var file = directory.resolve("sparse");
         try (var sparse = new RandomAccessFile(file.toFile(), "rw")) {
             sparse.setLength(1L << 40);
@@ -277,7 +276,7 @@ final class BoltFileTest {
     }
 
     @Test
-    void refusesWhatIsNoFile() throws Exception {
+    void rejectsNonRegularFiles() throws Exception {
         var pipe = directory.resolve("pipe");
         assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
 
@@ -289,7 +288,7 @@ final class BoltFileTest {
     }
 
     @Test
-    void namesAFileThatWasCutWhileItWasOpen() throws Exception {
+    void reportsFileTruncatedWhileOpen() throws Exception {
         var file = SnapshotBuilder.small().build().write(directory);
 
         try (var snapshot = SnapshotFile.open(file)) {
@@ -305,14 +304,14 @@ final class BoltFileTest {
                                             .isEqualTo(Kind.CHANGED_WHILE_READ));
             assertThatThrownBy(snapshot::state)
                     .isInstanceOf(SnapshotException.class)
-                    .hasMessageContaining("cut while it was read");
+                    .hasMessageContaining("truncated while it was being read");
             assertThatThrownBy(() -> snapshot.hashKv(0, -1)).isInstanceOf(SnapshotException.class);
             assertThatThrownBy(snapshot::entries).isInstanceOf(SnapshotException.class);
         }
     }
 
     @Test
-    void namesAFileThatGrewWhileItWasRead() throws Exception {
+    void reportsFileExtendedWhileOpen() throws Exception {
         var file = SnapshotBuilder.small().build().write(directory);
 
         try (var snapshot = SnapshotFile.open(file)) {

@@ -16,27 +16,27 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 
-/// What a fuzzer calls with bytes of its own making: the snapshot engine must answer, whatever they
-/// are, with a report or with a named finding. Anything else that leaves this class is a bug, as
-/// are bytes that are called sound and cannot be read or rebuilt then.
+/// The fuzzing entry point. For any input, the snapshot engine must return a report or a finding.
+/// Any other exception is a bug, and so is a file that passes verification but cannot be read or
+/// rebuilt.
 ///
-/// The bytes are read as they are, and once more with their checksums made right, or else a fuzzer
-/// would never come further than those.
+/// Each input is read unchanged and again with corrected checksums, because a fuzzer would
+/// otherwise never get past them.
 public final class ReaderFuzz {
 
     private static final Path DIRECTORY = directory();
-    private static final int SEALED_BYTES_MIN = 2 * PageLayout.PAGE_BYTES_MIN + 32;
+    private static final int CHECKSUMMED_BYTES_MIN = 2 * PageLayout.PAGE_BYTES_MIN + 32;
 
     private ReaderFuzz() {}
 
     public static void fuzzerTestOneInput(byte[] input) throws IOException, InterruptedException {
         read(Files.write(DIRECTORY.resolve("snapshot.db"), input));
-        if (input.length >= SEALED_BYTES_MIN) {
-            read(sealed(input).write(DIRECTORY));
+        if (input.length >= CHECKSUMMED_BYTES_MIN) {
+            read(withValidChecksums(input).write(DIRECTORY));
         }
     }
 
-    /// Small whole files for a fuzzer to begin with, in a directory of their own.
+    /// Writes small valid seed files to their own directory.
     public static void writeSeeds(Path directory) throws IOException {
         var grant = new byte[] {8, 77, 16, 60, 24, 30};
         var seeds =
@@ -55,7 +55,7 @@ public final class ReaderFuzz {
         }
     }
 
-    private static SnapshotBytes sealed(byte[] input) {
+    private static SnapshotBytes withValidChecksums(byte[] input) {
         int stated = ByteBuffer.wrap(input).order(ByteOrder.LITTLE_ENDIAN).getInt(24);
         int fits = Math.min(PageLayout.PAGE_BYTES_MAX, (input.length - 32) / 2);
         int pageBytes =
@@ -68,8 +68,8 @@ public final class ReaderFuzz {
     private static void read(Path path) throws IOException, InterruptedException {
         try (var snapshot = SnapshotFile.open(path)) {
             switch (snapshot.verify(TrailerRule.REQUIRED)) {
-                case SnapshotVerdict.Sound(var report) -> readSound(snapshot, report);
-                // Who was told that a file is unsound may still look into it.
+                case SnapshotVerdict.Sound(var report) -> readIntact(snapshot, report);
+                // Callers may still read a file that failed verification.
                 case SnapshotVerdict.Unsound _ -> readAll(snapshot);
             }
         } catch (SnapshotException refused) {
@@ -77,13 +77,13 @@ public final class ReaderFuzz {
         }
     }
 
-    private static void readSound(SnapshotFile snapshot, SnapshotReport report)
+    private static void readIntact(SnapshotFile snapshot, SnapshotReport report)
             throws InterruptedException {
         try {
             readAll(snapshot);
             rebuild(snapshot, report);
         } catch (IOException e) {
-            throw new AssertionError("sound, but it cannot be read: " + report, e);
+            throw new AssertionError("passed verification but cannot be read: " + report, e);
         }
     }
 
@@ -93,7 +93,7 @@ public final class ReaderFuzz {
         Files.deleteIfExists(target);
         Rebuild.from(snapshot).compactedAt(report.revision()).writeTo(target);
         if (!Reading.findings(target).isEmpty()) {
-            throw new AssertionError("rebuilt unsound from sound bytes: " + report);
+            throw new AssertionError("rebuilding a valid file produced a corrupt one: " + report);
         }
     }
 
@@ -117,7 +117,7 @@ public final class ReaderFuzz {
 
     private static void requireDetail(SnapshotException refused) {
         if (refused.finding().detail().isEmpty()) {
-            throw new AssertionError("a finding without words", refused);
+            throw new AssertionError("finding has no detail", refused);
         }
     }
 

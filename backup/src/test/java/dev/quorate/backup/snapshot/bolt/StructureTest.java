@@ -16,7 +16,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/// Hostile trees. Every file has right checksums, so that only the structure can tell.
+/// Tests malicious trees. All files have valid checksums, so only the structure checks can reject
+/// them.
 final class StructureTest {
 
     @TempDir Path directory;
@@ -48,14 +49,14 @@ final class StructureTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 7})
-    void readsASynchronisedFreelist(int free) throws Exception {
+    void readsStoredFreelist(int free) throws Exception {
         var file = SnapshotBuilder.small().freelist(free).build().write(directory);
 
         assertThat(Reading.sound(file).keys()).isEqualTo(11);
     }
 
     @Test
-    void findsAPageThatIsNeitherFreeNorInUse() throws Exception {
+    void detectsPageThatIsNeitherFreeNorInUse() throws Exception {
         var file = SnapshotBuilder.small().freelist(7).build();
         int list = (int) file.longAt(48) * 4096;
 
@@ -63,7 +64,7 @@ final class StructureTest {
     }
 
     @Test
-    void findsAPageThatIsFreeAndInUse() throws Exception {
+    void detectsPageThatIsFreeAndInUse() throws Exception {
         var file = SnapshotBuilder.small().freelist(1).build();
         int list = (int) file.longAt(48) * 4096;
 
@@ -72,7 +73,7 @@ final class StructureTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 1, -1, 1L << 40})
-    void findsAFreePageThatDoesNotExist(long page) throws Exception {
+    void detectsFreePageOutOfRange(long page) throws Exception {
         var file = SnapshotBuilder.small().freelist(1).build();
         int list = (int) file.longAt(48) * 4096;
 
@@ -81,7 +82,7 @@ final class StructureTest {
 
     @ParameterizedTest
     @ValueSource(longs = {-1, 511, 1L << 61, Long.MAX_VALUE})
-    void findsAFreelistLongerThanItsPage(long count) throws Exception {
+    void detectsFreelistLongerThanItsPage(long count) throws Exception {
         var file = SnapshotBuilder.small().freelist(2).build();
         int list = (int) file.longAt(48) * 4096;
 
@@ -89,7 +90,7 @@ final class StructureTest {
     }
 
     @Test
-    void findsAFreelistThatIsAnotherPage() throws Exception {
+    void detectsFreelistPointerToOtherPageType() throws Exception {
         var file = SnapshotBuilder.small().build();
         long root = file.rootOffset() / 4096;
         file.setLong(48, root).setLong(4096 + 48, root).sealMeta();
@@ -99,7 +100,7 @@ final class StructureTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 1, 10_000, -1, Long.MIN_VALUE})
-    void findsAChildOutsideTheFile(long page) throws Exception {
+    void detectsChildOutsideFile(long page) throws Exception {
         var file = SnapshotBuilder.small().build();
 
         refuses(file.setLong(file.treeOffset("key") + 16 + 8, page), Kind.PAGE_OUT_OF_RANGE);
@@ -107,14 +108,14 @@ final class StructureTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 10_000, -1})
-    void findsABucketOutsideTheFile(long page) throws Exception {
+    void detectsBucketOutsideFile(long page) throws Exception {
         var file = SnapshotBuilder.small().build();
 
         refuses(file.setLong(file.bucketOffset("key"), page), Kind.PAGE_OUT_OF_RANGE);
     }
 
     @Test
-    void endsAtABranchThatIsItsOwnChild() throws Exception {
+    void detectsBranchThatIsItsOwnChild() throws Exception {
         var file = SnapshotBuilder.small().build();
         int tree = file.treeOffset("key");
 
@@ -122,7 +123,7 @@ final class StructureTest {
     }
 
     @Test
-    void endsAtALongerCycle() throws Exception {
+    void detectsLongerCycle() throws Exception {
         var builder = SnapshotBuilder.empty().leafRecordsMax(2);
         for (int i = 0; i < 20; i++) {
             builder.put(2 + i, 0, "key/" + i, 2 + i, 1, "value");
@@ -135,7 +136,7 @@ final class StructureTest {
     }
 
     @Test
-    void findsAPageWithTwoParents() throws Exception {
+    void detectsPageWithTwoParents() throws Exception {
         var file = SnapshotBuilder.small().build();
         int tree = file.treeOffset("key");
 
@@ -143,7 +144,7 @@ final class StructureTest {
     }
 
     @Test
-    void findsTwoBucketsOnOnePage() throws Exception {
+    void detectsTwoBucketsOnOnePage() throws Exception {
         var builder = SnapshotBuilder.small();
         for (int i = 0; i < 20; i++) {
             builder.record("authUsers", "user" + i, new byte[3]);
@@ -155,7 +156,7 @@ final class StructureTest {
     }
 
     @Test
-    void endsAtATreeOfThousandsOfLevels() throws Exception {
+    void detectsExcessiveTreeDepth() throws Exception {
         int levels = 2_000;
         var file = SnapshotBuilder.small().build();
         int pages = file.pages();
@@ -173,7 +174,7 @@ final class StructureTest {
     }
 
     @Test
-    void findsAPageUnderAnotherId() throws Exception {
+    void detectsWrongPageId() throws Exception {
         var file = SnapshotBuilder.small().build();
 
         refuses(file.setLong(file.treeOffset("key"), 2), Kind.PAGE_HEADER_INVALID);
@@ -181,7 +182,7 @@ final class StructureTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 3, 4, 0x10, 0x12, 0xFFFF})
-    void findsAPageOfTheWrongType(int type) throws Exception {
+    void detectsWrongPageType(int type) throws Exception {
         var file = SnapshotBuilder.small().build();
 
         refuses(file.setShort(file.treeOffset("key") + 8, type), Kind.PAGE_HEADER_INVALID);
@@ -189,14 +190,14 @@ final class StructureTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1_000, 0x7FFF_FFFFL, 0xFFFF_FFFFL})
-    void findsAPageThatGoesOnBeyondTheFile(long overflow) throws Exception {
+    void detectsOverflowBeyondFile(long overflow) throws Exception {
         var file = SnapshotBuilder.small().build();
 
         refuses(file.setInt(file.treeOffset("key") + 12, overflow), Kind.PAGE_OUT_OF_RANGE);
     }
 
     @Test
-    void findsAPageThatGoesOnIntoAnother() throws Exception {
+    void detectsOverflowIntoOtherPage() throws Exception {
         var file = SnapshotBuilder.small().build();
         int leaf = (int) file.longAt(file.treeOffset("key") + 24) * 4096;
 
@@ -205,7 +206,7 @@ final class StructureTest {
 
     @ParameterizedTest
     @ValueSource(ints = {5, 200, 300, 0xFFFF})
-    void findsMoreElementsThanAPageHolds(int count) throws Exception {
+    void detectsTooManyElementsInPage(int count) throws Exception {
         var file = SnapshotBuilder.small().build();
         int leaf = (int) file.longAt(file.treeOffset("key") + 24) * 4096;
 
@@ -214,7 +215,7 @@ final class StructureTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 0xFFFF})
-    void findsABranchWithAnImpossibleNumberOfChildren(int count) throws Exception {
+    void detectsInvalidBranchChildCount(int count) throws Exception {
         var file = SnapshotBuilder.small().build();
 
         refuses(file.setShort(file.treeOffset("key") + 10, count), Kind.ELEMENT_OUT_OF_RANGE);
@@ -222,7 +223,7 @@ final class StructureTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 16, 5_000, 0x7FFF_FFFFL, 0x8000_0000L, 0xFFFF_FFF0L})
-    void findsAnElementOutsideItsPage(long position) throws Exception {
+    void detectsElementOutsideItsPage(long position) throws Exception {
         var file = SnapshotBuilder.small().build();
         int leaf = (int) file.longAt(file.treeOffset("key") + 24) * 4096;
 
@@ -231,7 +232,7 @@ final class StructureTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 4_096, 40_000, 0xFFFF_FFFFL})
-    void findsAKeyOfAnImpossibleLength(long length) throws Exception {
+    void detectsInvalidKeyLength(long length) throws Exception {
         var file = SnapshotBuilder.small().build();
         int leaf = (int) file.longAt(file.treeOffset("key") + 24) * 4096;
 
@@ -240,16 +241,17 @@ final class StructureTest {
 
     @ParameterizedTest
     @ValueSource(longs = {4_096, 0x7FFF_FFFFL, 0xFFFF_FFFFL})
-    void findsAValueThatLeavesItsPage(long length) throws Exception {
+    void detectsValueBeyondItsPage(long length) throws Exception {
         var file = SnapshotBuilder.small().build();
         int leaf = (int) file.longAt(file.treeOffset("key") + 24) * 4096;
 
         refuses(file.setInt(leaf + 16 + 12, length), Kind.ELEMENT_OUT_OF_RANGE);
     }
 
-    /// A small file could else ask for endless work: each of 65,535 elements the whole page.
+    /// Otherwise a small file could cause unbounded work, with each of 65,535 elements covering the
+    /// whole page.
     @Test
-    void findsElementsThatOverlap() throws Exception {
+    void detectsOverlappingElements() throws Exception {
         var file = SnapshotBuilder.small().build();
         int leaf = (int) file.longAt(file.treeOffset("key") + 24) * 4096;
         int secondPosition = file.intAt(leaf + 32 + 4);
@@ -258,7 +260,7 @@ final class StructureTest {
     }
 
     @Test
-    void findsKeysThatDoNotAscend() throws Exception {
+    void detectsLeafKeysOutOfOrder() throws Exception {
         var file = SnapshotBuilder.small().build();
         int leaf = (int) file.longAt(file.treeOffset("key") + 24) * 4096;
         int secondKey = leaf + 32 + file.intAt(leaf + 32 + 4);
@@ -267,7 +269,7 @@ final class StructureTest {
     }
 
     @Test
-    void findsALeafWithAKeyBelowItsParentsOwn() throws Exception {
+    void detectsLeafKeyBelowParentRange() throws Exception {
         var file = SnapshotBuilder.small().build();
         int leaf = (int) file.longAt(file.treeOffset("key") + 32 + 8) * 4096;
         int firstKey = leaf + 16 + file.intAt(leaf + 16 + 4);
@@ -276,7 +278,7 @@ final class StructureTest {
     }
 
     @Test
-    void findsALeafWithAKeyOfTheNextOne() throws Exception {
+    void detectsLeafKeyAboveParentRange() throws Exception {
         var file = SnapshotBuilder.small().build();
         int leaf = (int) file.longAt(file.treeOffset("key") + 16 + 8) * 4096;
         int lastKey = leaf + 64 + file.intAt(leaf + 64 + 4);
@@ -285,7 +287,7 @@ final class StructureTest {
     }
 
     @Test
-    void findsBranchKeysThatDoNotAscend() throws Exception {
+    void detectsBranchKeysOutOfOrder() throws Exception {
         var file = SnapshotBuilder.small().build();
         int tree = file.treeOffset("key");
         int secondKey = tree + 32 + file.intAt(tree + 32);
@@ -295,7 +297,7 @@ final class StructureTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 8, 15})
-    void findsABucketWithAShortHeader(int bytes) throws Exception {
+    void detectsShortBucketHeader(int bytes) throws Exception {
         var file = SnapshotBuilder.small().record("zzz", new byte[] {1}, new byte[1], 0).build();
         int root = file.rootOffset();
         int last = root + 16 + 16 * 10;
@@ -304,7 +306,7 @@ final class StructureTest {
     }
 
     @Test
-    void findsAnInlineBucketWithoutALeaf() throws Exception {
+    void detectsInlineBucketWithoutLeaf() throws Exception {
         var file = SnapshotBuilder.small().build();
         int image = file.bucketOffset("auth") + 16;
 
@@ -312,7 +314,7 @@ final class StructureTest {
     }
 
     @Test
-    void findsAnInlineBucketThatLeavesItsValue() throws Exception {
+    void detectsInlineBucketLargerThanItsValue() throws Exception {
         var file = SnapshotBuilder.small().build();
         int image = file.bucketOffset("auth") + 16;
 
@@ -320,14 +322,14 @@ final class StructureTest {
     }
 
     @Test
-    void findsARecordAmongTheBuckets() throws Exception {
+    void detectsPlainRecordInRootBucket() throws Exception {
         var file = SnapshotBuilder.small().build();
 
         refuses(file.setInt(file.rootOffset() + 16, 0), Kind.BUCKET_INVALID);
     }
 
     @Test
-    void findsABucketInsideABucket() throws Exception {
+    void detectsNestedBucket() throws Exception {
         var file =
                 SnapshotBuilder.small().record("cluster", new byte[] {1}, new byte[16], 1).build();
 
@@ -336,7 +338,7 @@ final class StructureTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"key", "meta", "members", "lease", "auth"})
-    void namesAMissingBucket(String bucket) throws Exception {
+    void reportsMissingBucketByName(String bucket) throws Exception {
         var file = SnapshotBuilder.small().without(bucket).build().write(directory);
 
         assertThat(Reading.findings(file))

@@ -26,7 +26,7 @@ final class EntryCursorTest {
     @TempDir Path directory;
 
     @Test
-    void givesEveryEntryInOrderWithAllItsFields() throws Exception {
+    void returnsAllEntriesInOrderWithAllFields() throws Exception {
         var encoded = SnapshotBuilder.keyValue("leased", 16, 16, 1, "v", -5);
         var file =
                 SnapshotBuilder.small()
@@ -62,7 +62,7 @@ final class EntryCursorTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 16, 19})
-    void refusesARevisionOfAnotherLength(int length) throws Exception {
+    void rejectsRevisionKeyOfWrongLength(int length) throws Exception {
         refusesEntry(
                 Arrays.copyOf(SnapshotBuilder.revision(16, 0), length),
                 SnapshotBuilder.keyValue("k", 16, 16, 1, "v", 0),
@@ -70,7 +70,7 @@ final class EntryCursorTest {
     }
 
     @Test
-    void refusesARevisionWithoutItsSeparatorOrItsMark() throws Exception {
+    void rejectsRevisionKeyWithWrongSeparatorOrMarker() throws Exception {
         var separator = SnapshotBuilder.revision(16, 0);
         separator[8] = '-';
         var mark = Arrays.copyOf(SnapshotBuilder.revision(16, 0), 18);
@@ -85,7 +85,7 @@ final class EntryCursorTest {
     }
 
     @Test
-    void refusesANegativeRevision() throws Exception {
+    void rejectsNegativeRevision() throws Exception {
         refusesEntry(
                 SnapshotBuilder.revision(-1, 0),
                 SnapshotBuilder.keyValue("k", 1, 1, 1, "v", 0),
@@ -97,7 +97,7 @@ final class EntryCursorTest {
     }
 
     @Test
-    void refusesAPutAndADeletionAtTheSameRevision() throws Exception {
+    void rejectsPutAndDeletionAtSameRevision() throws Exception {
         var name = Arrays.copyOf(SnapshotBuilder.revision(14, 0), 18);
         name[17] = 't';
 
@@ -106,7 +106,7 @@ final class EntryCursorTest {
     }
 
     @Test
-    void refusesAPutThatSaysAnotherRevision() throws Exception {
+    void rejectsPutWithInconsistentFields() throws Exception {
         refusesPut(SnapshotBuilder.keyValue("k", 16, 15, 1, "v", 0));
         refusesPut(SnapshotBuilder.keyValue("k", 17, 16, 1, "v", 0));
         refusesPut(SnapshotBuilder.keyValue("k", 0, 16, 1, "v", 0));
@@ -115,7 +115,7 @@ final class EntryCursorTest {
     }
 
     @Test
-    void refusesATombstoneWithMoreThanAKey() throws Exception {
+    void rejectsTombstoneWithExtraFields() throws Exception {
         var name = Arrays.copyOf(SnapshotBuilder.revision(16, 0), 18);
         name[17] = 't';
 
@@ -123,7 +123,7 @@ final class EntryCursorTest {
     }
 
     @Test
-    void refusesAMalformedKeyValue() throws Exception {
+    void rejectsMalformedKeyValue() throws Exception {
         refusesPut(new byte[] {0x0a});
         refusesPut(new byte[] {0x0a, 5, 'k'});
         refusesPut(new byte[] {0x10, (byte) 0x80});
@@ -141,7 +141,7 @@ final class EntryCursorTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1L << 31, Long.MAX_VALUE, -1})
-    void refusesAFieldOfAnImpossibleLength(long length) throws Exception {
+    void rejectsInvalidFieldLength(long length) throws Exception {
         var encoded = new ByteArrayOutputStream();
         encoded.write(0x0a);
         SnapshotBuilder.varint(encoded, length);
@@ -150,7 +150,7 @@ final class EntryCursorTest {
     }
 
     @Test
-    void letsUnknownFieldsPassAsEtcdDoes() throws Exception {
+    void skipsUnknownFieldsLikeEtcd() throws Exception {
         var encoded = new ByteArrayOutputStream();
         encoded.writeBytes(SnapshotBuilder.keyValue("k", 16, 16, 1, "v", 0));
         encoded.writeBytes(new byte[] {0x38, 1, 0x42, 2, 'a', 'b', 0x4d, 1, 2, 3, 4});
@@ -164,7 +164,7 @@ final class EntryCursorTest {
     }
 
     @Test
-    void takesTheEmptyEntryOfARevisionBumpForNoKey() throws Exception {
+    void doesNotCountRevisionBumpMarkerAsKey() throws Exception {
         var file =
                 SnapshotBuilder.small()
                         .record("key", SnapshotBuilder.revision(1_000, 0), new byte[0], 0)
@@ -178,7 +178,7 @@ final class EntryCursorTest {
     }
 
     @Test
-    void warnsOfADeletionOfAnUnknownKeyThatEtcdBootsWith() throws Exception {
+    void warnsAboutDeletionOfUnknownKey() throws Exception {
         var file = SnapshotBuilder.small().delete(16, 0, "never").build();
 
         var report = Reading.sound(file.write(directory));
@@ -190,7 +190,7 @@ final class EntryCursorTest {
     }
 
     @Test
-    void warnsOfVersionsThatDoNotFollow() throws Exception {
+    void warnsAboutInconsistentVersions() throws Exception {
         var again = SnapshotBuilder.small().put(16, 0, "key/5", 16, 1, "born twice").build();
         assertThat(Reading.sound(again.write(directory)).warnings()).hasSize(1);
 
@@ -199,7 +199,7 @@ final class EntryCursorTest {
     }
 
     @Test
-    void endsWithANamedFailureWhenReadWithoutVerification() throws Exception {
+    void throwsSnapshotExceptionWhenReadWithoutVerification() throws Exception {
         var file = SnapshotBuilder.small().build();
         int leaf = (int) file.longAt(file.treeOffset("key") + 32 + 8) * 4096;
         file.setShort(leaf + 8, 9).write(directory);

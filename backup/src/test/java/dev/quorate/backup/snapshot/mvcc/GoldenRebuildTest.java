@@ -19,17 +19,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 
-/// Rebuilds of what real members streamed, held against what those members answered.
+/// Rebuilds real snapshots and compares the results with the hashes that the members returned.
 final class GoldenRebuildTest {
 
     private static final String NAMES = "dev.quorate.backup.snapshot.GoldenSnapshot#names";
 
     @TempDir Path directory;
 
-    /// The file is cut at a revision, and what was cut off comes back as events.
+    /// Truncates the history at a revision and supplies the rest as events.
     @ParameterizedTest
     @MethodSource(NAMES)
-    void cutAndMergedAgainItAnswersAsTheMemberDid(String name) throws Exception {
+    void matchesMemberHashesAfterSplitAndMerge(String name) throws Exception {
         var golden = new GoldenSnapshot(name);
         try (var whole = SnapshotFile.open(golden.unpack(directory))) {
             long last = whole.revision();
@@ -50,10 +50,10 @@ final class GoldenRebuildTest {
         }
     }
 
-    /// Compacted at the revision at which the member was asked later.
+    /// Compacts at the revision at which the member was later hashed.
     @ParameterizedTest
     @MethodSource(NAMES)
-    void compactedWhileItIsWrittenItAnswersAsTheMemberDid(String name) throws Exception {
+    void matchesMemberHashesAfterCompaction(String name) throws Exception {
         var golden = new GoldenSnapshot(name);
         try (var whole = SnapshotFile.open(golden.unpack(directory))) {
             for (var sample : golden.samples()) {

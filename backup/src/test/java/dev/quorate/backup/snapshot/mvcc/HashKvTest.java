@@ -14,15 +14,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.nio.file.Path;
 import java.util.Random;
 
-/// HashKV against a second, plain statement of etcd's rule over lists and maps. That the rule
-/// itself is right is for the golden snapshots to say, whose values came from etcd.
+/// Compares HashKV with a simple model of etcd's rule. The golden snapshots, whose values come from
+/// etcd, verify the rule itself.
 final class HashKvTest {
 
     @TempDir Path directory;
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void agreesWithTheRuleAtEveryRevisionAndCompactRevision(long seed) throws Exception {
+    void matchesModelAtEveryRevisionAndCompactRevision(long seed) throws Exception {
         var history = new RandomHistory(new Random(seed), 35, 6);
         var file = history.builder().build().write(directory);
 
@@ -38,7 +38,7 @@ final class HashKvTest {
     }
 
     @Test
-    void agreesWithTheRuleWhenTheIndexGrows() throws Exception {
+    void matchesModelWhenIndexGrows() throws Exception {
         var history = new RandomHistory(new Random(9), 20_000, 9_000);
         var file = history.builder().leafRecordsMax(30).build().write(directory);
 
@@ -52,9 +52,10 @@ final class HashKvTest {
         }
     }
 
-    /// Compactions after the file was taken do not spoil the comparison; those before it do.
+    /// Compactions after the snapshot are comparable. A compact revision below the snapshot's is
+    /// not.
     @Test
-    void saysWhatTheFileCannotAnswer() throws Exception {
+    void reportsRevisionsThatAreNotComparable() throws Exception {
         var file = SnapshotBuilder.small().compacted(5, 5).build().write(directory);
 
         try (var snapshot = SnapshotFile.open(file)) {
@@ -69,7 +70,7 @@ final class HashKvTest {
     }
 
     @Test
-    void reportsTheValueAtTheFilesOwnRevisions() throws Exception {
+    void reportsHashAtFileRevision() throws Exception {
         var file = SnapshotBuilder.small().compacted(5, 5).build().write(directory);
         var report = Reading.sound(file);
 

@@ -2,8 +2,8 @@ package dev.quorate.backup.snapshot.mvcc;
 
 import java.util.List;
 
-/// A change log in memory. It begins at the first event above the revision asked for, whatever that
-/// event is.
+/// An in-memory change log. It starts at the first event above the requested revision, without
+/// checking contiguity.
 public record ListedEvents(List<Event> all) implements EventSource {
 
     @Override

@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/// Changes and keys of a history, read without writing a file.
+/// Tests reading the changes and keys of a history without writing a file.
 final class LookInsideTest {
 
     @TempDir Path directory;
@@ -26,7 +26,7 @@ final class LookInsideTest {
 
     @ParameterizedTest
     @ValueSource(ints = {3, 5, 1000})
-    void beginsAtAnyRevision(int leafRecordsMax) throws Exception {
+    void startsAtAnyRevision(int leafRecordsMax) throws Exception {
         var file = history.builder().leafRecordsMax(leafRecordsMax).build().write(directory);
         try (var snapshot = SnapshotFile.open(file)) {
             for (long from = -1; from <= history.revision() + 2; from++) {
@@ -42,7 +42,7 @@ final class LookInsideTest {
     }
 
     @Test
-    void tellsEveryChangeBetweenTwoRevisions() throws Exception {
+    void visitsEveryChangeBetweenTwoRevisions() throws Exception {
         try (var base = SnapshotFile.open(history.builder(20).build().write(directory))) {
             for (long from = 1; from < 40; from += 3) {
                 var found = new ArrayList<String>();
@@ -58,7 +58,7 @@ final class LookInsideTest {
     }
 
     @Test
-    void tellsEveryKeyAliveAtARevision() throws Exception {
+    void visitsEveryKeyAtRevision() throws Exception {
         try (var base = SnapshotFile.open(history.builder(20).build().write(directory))) {
             for (long at = 2; at <= history.revision(); at++) {
                 var found = new ArrayList<String>();

@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.zip.CRC32C;
 
-/// A random history, and what etcd's rules make of it, stated over lists and maps.
+/// A random history, with a simple model of etcd's compaction and hashing rules.
 public final class RandomHistory {
 
     /// @param value empty for a deletion
@@ -60,7 +60,7 @@ public final class RandomHistory {
         this(random, revisions, keys, 0);
     }
 
-    /// @param leases number of leases that some of the puts name
+    /// @param leases the number of leases, which some of the puts use
     public RandomHistory(Random random, int revisions, int keys, int leases) {
         this.random = random;
         this.leases = leases;
@@ -76,7 +76,7 @@ public final class RandomHistory {
         }
     }
 
-    /// Adds a revision: a few keys are put or deleted.
+    /// Adds a revision that puts or deletes a few keys.
     void write(int keys, String value) {
         revision++;
         int size = random.nextInt(10) == 0 ? 3 : 1;
@@ -86,7 +86,7 @@ public final class RandomHistory {
         }
     }
 
-    /// A history that was the same up to a revision, and goes on from there.
+    /// Returns a history that is the same up to a revision and diverges after it.
     RandomHistory fork(long atRevision, Random further) {
         var fork = new RandomHistory(further, 0, 1, leases);
         fork.changes.addAll(changes(0, atRevision));
@@ -128,7 +128,7 @@ public final class RandomHistory {
         return builder(revision);
     }
 
-    /// A file that ends at a revision.
+    /// Returns a builder for a file that ends at a revision.
     public SnapshotBuilder builder(long atRevision) {
         var builder = SnapshotBuilder.empty().leafRecordsMax(5);
         for (var change : changes(0, atRevision)) {
@@ -137,18 +137,18 @@ public final class RandomHistory {
         return builder;
     }
 
-    /// The log behind a revision.
+    /// Returns the history as a change log.
     public EventSource events() {
         return events(UnaryOperator.identity());
     }
 
-    /// The log behind a revision, with something done to it.
+    /// Returns the history as a change log, with a modification applied.
     public EventSource events(UnaryOperator<List<Change>> harm) {
         return new ListedEvents(
                 harm.apply(List.copyOf(changes)).stream().map(Change::event).toList());
     }
 
-    /// What is left of the changes up to a revision after a compaction.
+    /// Returns the changes up to a revision that survive a compaction.
     public List<Change> compacted(long atRevision, long compactRevision, TombstoneRule rule) {
         var newest = newestPuts(compactRevision);
         return changes(0, atRevision).stream()

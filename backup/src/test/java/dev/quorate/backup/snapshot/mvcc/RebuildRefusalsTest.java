@@ -30,7 +30,7 @@ import java.util.Random;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/// What cannot be rebuilt is named, and leaves nothing behind.
+/// Tests that a failed rebuild reports its cause and leaves no files.
 final class RebuildRefusalsTest {
 
     private static final long BASE = 12;
@@ -68,7 +68,7 @@ final class RebuildRefusalsTest {
     }
 
     @Test
-    void aMissingRevision() {
+    void rejectsMissingRevision() {
         var refusal = refusal(without(change -> change.main() == 20));
 
         assertThat(refusal.reason()).isEqualTo(Reason.EVENTS_HOLE);
@@ -76,15 +76,15 @@ final class RebuildRefusalsTest {
     }
 
     @Test
-    void aMissingFirstRevision() {
+    void rejectsMissingFirstRevision() {
         var refusal = refusal(without(change -> change.main() == BASE + 1));
 
         assertThat(refusal.reason()).isEqualTo(Reason.EVENTS_HOLE);
-        assertThat(refusal).hasMessageContaining("the base's revision 12");
+        assertThat(refusal).hasMessageContaining("snapshot revision 12");
     }
 
     @Test
-    void aMissingChangeWithinARevision() {
+    void rejectsMissingChangeWithinRevision() {
         long several = firstWithSeveralChanges();
 
         var first = refusal(without(change -> change.main() == several && change.sub() == 0));
@@ -95,7 +95,7 @@ final class RebuildRefusalsTest {
     }
 
     @Test
-    void changesOutOfOrder() {
+    void rejectsChangesOutOfOrder() {
         var refusal =
                 refusal(changes -> {
                     var swapped = new ArrayList<>(changes);
@@ -108,7 +108,7 @@ final class RebuildRefusalsTest {
     }
 
     @Test
-    void aChangeThatComesTwice() {
+    void rejectsDuplicateChange() {
         var refusal =
                 refusal(changes -> {
                     var doubled = new ArrayList<>(changes);
@@ -121,7 +121,7 @@ final class RebuildRefusalsTest {
     }
 
     @Test
-    void anEndBeforeTheRevision() {
+    void rejectsEventsThatEndTooEarly() {
         var refusal = refusal(without(change -> change.main() > 25));
 
         assertThat(refusal.reason()).isEqualTo(Reason.EVENTS_END);
@@ -131,15 +131,18 @@ final class RebuildRefusalsTest {
     }
 
     @Test
-    void aRevisionThatTheBaseHasForgotten() throws Exception {
+    void rejectsCompactedRevision() throws Exception {
         var compacted = Files.createDirectory(directory.resolve("compacted"));
         var file = history.builder(BASE).compacted(8, 8).build().write(compacted);
-        try (var forgetful = SnapshotFile.open(file)) {
-            var refusal = refusal(Rebuild.from(forgetful).upTo(7));
+        try (var compactedBase = SnapshotFile.open(file)) {
+            var refusal = refusal(Rebuild.from(compactedBase).upTo(7));
 
             assertThat(refusal.reason()).isEqualTo(Reason.COMPACTED);
-            assertThat(refusal).hasMessage("revision 7 is gone: the base was compacted at 8");
-            assertThat(refusal(Rebuild.from(forgetful).compactedAt(7)).reason())
+            assertThat(refusal)
+                    .hasMessage(
+                            "revision 7 is not available: the snapshot was compacted at revision"
+                                    + " 8");
+            assertThat(refusal(Rebuild.from(compactedBase).compactedAt(7)).reason())
                     .isEqualTo(Reason.COMPACTION_OUT_OF_RANGE);
         }
         Files.delete(file);
@@ -147,14 +150,14 @@ final class RebuildRefusalsTest {
     }
 
     @Test
-    void aCompactionAboveTheRevision() {
+    void rejectsCompactionAboveTargetRevision() {
         var refusal = refusal(Rebuild.from(base).upTo(10).compactedAt(11));
 
         assertThat(refusal.reason()).isEqualTo(Reason.COMPACTION_OUT_OF_RANGE);
     }
 
     @Test
-    void eventsThatEtcdDoesNotMake() {
+    void rejectsInvalidEvents() {
         var garbage = event(Event.Kind.PUT, new byte[] {0x0a, 100, 1});
         var otherRevision = event(Event.Kind.PUT, SnapshotBuilder.keyValue("k", 13, 14, 1, "v", 0));
         var versionless = event(Event.Kind.PUT, SnapshotBuilder.keyValue("k", 13, 13, 0, "v", 0));
@@ -174,18 +177,18 @@ final class RebuildRefusalsTest {
     }
 
     @Test
-    void aLogThatCannotBeRead() {
+    void propagatesLogReadError() {
         EventSource broken =
                 revision -> {
-                    throw new IOException("the store is away");
+                    throw new IOException("the store is unreachable");
                 };
 
         assertThatThrownBy(() -> Rebuild.from(base).events(broken).upTo(END).writeTo(target()))
-                .hasMessage("the store is away");
+                .hasMessage("the store is unreachable");
     }
 
     @Test
-    void aNameThatIsTaken() throws Exception {
+    void refusesToOverwriteTarget() throws Exception {
         Files.writeString(target(), "mine");
 
         assertThatThrownBy(() -> Rebuild.from(base).writeTo(target()))
@@ -196,7 +199,7 @@ final class RebuildRefusalsTest {
     }
 
     @Test
-    void anInterruptedThread() {
+    void stopsWhenInterrupted() {
         for (var plan :
                 List.of(
                         Rebuild.from(base),
@@ -209,7 +212,7 @@ final class RebuildRefusalsTest {
     }
 
     @Test
-    void aBaseThatIsWrittenToMeanwhile() {
+    void detectsBaseModifiedDuringRebuild() {
         EventSource meddling =
                 revision -> {
                     Files.write(
@@ -228,7 +231,7 @@ final class RebuildRefusalsTest {
     }
 
     @Test
-    void settingsThatMakeNoSense() {
+    void rejectsInvalidSettings() {
         var plan = Rebuild.from(base);
 
         assertThatThrownBy(() -> plan.upTo(-1)).isInstanceOf(IllegalArgumentException.class);

@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/// What a small etcd keeps: it is written to, compacted and set back, and gives snapshots, changes
-/// and hashes as a member does.
+/// A model of an etcd store that supports writes, compaction and rollback, and produces snapshots,
+/// changes and hashes like a member.
 public final class SmallEtcd {
     private static final int KEYS = 40;
 
@@ -16,7 +16,7 @@ public final class SmallEtcd {
     private final List<Instant> times;
     private long compactRevision = -1;
 
-    /// @param random decides what is written
+    /// @param random determines the writes
     public SmallEtcd(Random random) {
         this(new RandomHistory(random, 0, KEYS), new ArrayList<>(List.of(Instant.MIN)));
     }
@@ -26,10 +26,10 @@ public final class SmallEtcd {
         this.times = times;
     }
 
-    /// One change as a watch tells it.
+    /// A change as a watch reports it.
     public record Change(boolean deletion, long revision, byte[] keyValue) {}
 
-    /// The same up to a revision, and another from there on.
+    /// Returns a store that is the same up to a revision and diverges after it.
     public SmallEtcd fork(long revision, Random further) {
         var fork =
                 new SmallEtcd(
@@ -39,7 +39,7 @@ public final class SmallEtcd {
         return fork;
     }
 
-    /// @param value that nobody else writes
+    /// @param value must be unique to this write
     public void write(Instant at, String value) {
         history.write(KEYS, value);
         times.add(at);
@@ -53,36 +53,36 @@ public final class SmallEtcd {
         return history.revision();
     }
 
-    /// How many keys there are now.
+    /// Returns the current number of keys.
     public long keys() {
         return history.keysAlive();
     }
 
-    /// Up to where history is gone, -1 when none is.
+    /// Returns the compact revision, or -1 if the store was never compacted.
     public long compactRevision() {
         return compactRevision;
     }
 
-    /// When a revision was written.
+    /// Returns the time at which a revision was written.
     public Instant writtenAt(long revision) {
         return times.get((int) revision - 1);
     }
 
-    /// Those from a revision on.
+    /// Returns the changes starting at a revision.
     public List<Change> changesFrom(long revision) {
         return history.changes(revision, revision()).stream()
                 .map(change -> new Change(change.deleted(), change.main(), watched(change)))
                 .toList();
     }
 
-    /// A watch tells when a key was deleted; the store does not keep it.
+    /// A watch reports the revision of a deletion, but the store does not keep it in the value.
     private static byte[] watched(RandomHistory.Change change) {
         return change.deleted()
                 ? SnapshotBuilder.keyValue(change.key(), 0, change.main(), 0, "", 0)
                 : change.encoded();
     }
 
-    /// The whole file, with etcd's trailer.
+    /// Returns a complete snapshot, including etcd's trailer.
     public byte[] snapshot() {
         var builder = SnapshotBuilder.empty();
         if (compactRevision > 0) {
@@ -96,7 +96,7 @@ public final class SmallEtcd {
         return builder.build().array();
     }
 
-    /// HashKV as a healthy member answers.
+    /// Returns the HashKV of a healthy member.
     public HashKv.Hash hash(long atRevision, long compactedAt) {
         return history.hash(atRevision, compactedAt);
     }

@@ -20,7 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
 
-/// Rebuilds of bases that somebody damaged on purpose, with checksums that are right.
+/// Rebuilds from deliberately corrupted bases that have valid checksums.
 final class RebuildDamageTest {
 
     private static final int PAGE_BYTES = 4096;
@@ -29,7 +29,7 @@ final class RebuildDamageTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
-    void endsWithASoundFileOrANamedCause(long seed) {
+    void writesIntactFileOrReportsCause(long seed) {
         Assertions.assertTimeoutPreemptively(
                 Duration.ofMinutes(2),
                 () -> {
@@ -59,7 +59,7 @@ final class RebuildDamageTest {
         return file.sealMeta().sealTrailer().write(directory);
     }
 
-    /// Whether a file was written.
+    /// Returns whether a file was written.
     private boolean rebuild(Path base, RandomHistory history, Random random)
             throws IOException, InterruptedException {
         var target = directory.resolve("rebuilt.db");

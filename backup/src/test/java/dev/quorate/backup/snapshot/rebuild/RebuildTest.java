@@ -24,7 +24,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 
-/// Rebuilds of a random history at every revision, against the history itself.
+/// Rebuilds a random history at every revision and compares the result with the model.
 final class RebuildTest {
 
     private static final int REVISIONS = 30;
@@ -34,7 +34,7 @@ final class RebuildTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
-    void givesEveryRevisionFromEveryBase(long seed) throws Exception {
+    void rebuildsEveryRevisionFromEveryBase(long seed) throws Exception {
         var history = new RandomHistory(new Random(seed), REVISIONS, KEYS);
         for (long base = 1; base <= history.revision(); base += 3) {
             try (var file = SnapshotFile.open(history.builder(base).build().write(directory))) {
@@ -55,7 +55,7 @@ final class RebuildTest {
 
     @ParameterizedTest
     @EnumSource(TombstoneRule.class)
-    void compactsAsEtcdDoes(TombstoneRule rule) throws Exception {
+    void compactsLikeEtcd(TombstoneRule rule) throws Exception {
         var history = new RandomHistory(new Random(5), REVISIONS, KEYS);
         long revision = history.revision() - 1;
         try (var file = SnapshotFile.open(history.builder(12).build().write(directory))) {
@@ -80,7 +80,7 @@ final class RebuildTest {
     }
 
     @Test
-    void answersHashKvWithoutWriting() throws Exception {
+    void computesHashKvWithoutWriting() throws Exception {
         var history = new RandomHistory(new Random(6), REVISIONS, KEYS);
         try (var file = SnapshotFile.open(history.builder(9).build().write(directory))) {
             var plan = Rebuild.from(file).events(history.events()).upTo(history.revision());
@@ -95,9 +95,9 @@ final class RebuildTest {
         }
     }
 
-    /// The base was compacted, and holds what a real compaction leaves.
+    /// The base contains only the entries that a real compaction leaves.
     @Test
-    void goesOnFromACompactedBase() throws Exception {
+    void rebuildsFromCompactedBase() throws Exception {
         var history = new RandomHistory(new Random(7), REVISIONS, KEYS);
         var base = compactedBase(history, 20, 15, TombstoneRule.KEPT).compacted(15, 15);
         try (var file = SnapshotFile.open(base.build().write(directory))) {
@@ -117,7 +117,7 @@ final class RebuildTest {
     }
 
     @Test
-    void finishesTheCompactionThatTheBaseWasCaughtIn() throws Exception {
+    void completesCompactionInProgressInBase() throws Exception {
         var history = new RandomHistory(new Random(8), REVISIONS, KEYS);
         var half = new ArrayList<>(history.changes(0, 20));
         var gone = new ArrayList<>(half);
@@ -139,7 +139,7 @@ final class RebuildTest {
     }
 
     @Test
-    void movesTheRevisionOn() throws Exception {
+    void bumpsRevision() throws Exception {
         var history = new RandomHistory(new Random(9), REVISIONS, KEYS);
         try (var file = SnapshotFile.open(history.builder(12).build().write(directory))) {
             var rebuilt =
@@ -163,9 +163,9 @@ final class RebuildTest {
         }
     }
 
-    /// A second bump follows the first: its mark is the newest of the empty key.
+    /// The second bump's marker replaces the first as the newest entry of the empty key.
     @Test
-    void movesTheRevisionOnAgain() throws Exception {
+    void bumpsRevisionTwice() throws Exception {
         var history = new RandomHistory(new Random(10), REVISIONS, KEYS);
         var once = directory.resolve("once.db");
         try (var file = SnapshotFile.open(history.builder().build().write(directory))) {
@@ -189,7 +189,7 @@ final class RebuildTest {
     }
 
     @Test
-    void givesEqualBytesForEqualInput() throws Exception {
+    void producesIdenticalBytesForSameInput() throws Exception {
         var history = new RandomHistory(new Random(11), 300, 40, 5);
         var source = history.builder(200).build().write(directory);
         var digests = new ArrayList<String>();

@@ -78,9 +78,9 @@ class DirectoryStoreTest implements StoreContract {
         return PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
     }
 
-    /// As when its disk goes, and the mount point is left.
+    /// Simulates an unmounted disk that leaves its mount point behind.
     @Test
-    void storesNothingInAnotherDirectoryOfItsName() throws Exception {
+    void refusesToWriteAfterRootIsReplaced() throws Exception {
         try (var store = Stores.open(address())) {
             store.put(KEY, SOURCE, PutCondition.IF_ABSENT);
             var elsewhere = Files.move(root, scratch.resolve("disk"));
@@ -88,7 +88,7 @@ class DirectoryStoreTest implements StoreContract {
 
             assertThatThrownBy(() -> store.put(KEY, SOURCE, PutCondition.IF_ABSENT))
                     .isInstanceOf(OperatorException.class)
-                    .hasMessageContaining("not mounted any more");
+                    .hasMessageContaining("may have been unmounted");
             assertThat(root.resolve("prod")).doesNotExist();
 
             Files.delete(root.resolve(PartialFiles.DIRECTORY));
@@ -111,7 +111,7 @@ class DirectoryStoreTest implements StoreContract {
     }
 
     @Test
-    void sweepsItsOwnPartialFilesWhenTheyAreOldAndNothingElse() throws Exception {
+    void deletesOnlyOwnOldPartialFiles() throws Exception {
         var partials = Files.createDirectory(root.resolve(PartialFiles.DIRECTORY));
         var now = Instant.now();
         var old = partial(partials, '1', now.minus(settings().abandonedAfter().plusHours(1)));
@@ -136,7 +136,7 @@ class DirectoryStoreTest implements StoreContract {
     }
 
     @Test
-    void refusesALinkThatLeadsOutOfIt() throws Exception {
+    void refusesSymbolicLinkOutOfStore() throws Exception {
         var outside = Files.createDirectory(scratch.resolve("outside"));
         Files.writeString(outside.resolve("precious"), "precious");
         Files.createSymbolicLink(root.resolve("prod"), outside);
@@ -161,7 +161,7 @@ class DirectoryStoreTest implements StoreContract {
     }
 
     @Test
-    void refusesADirectoryThatIsNotThere() throws Exception {
+    void refusesMissingDirectory() throws Exception {
         try (var store = Stores.open(new StoreAddress.Directory(scratch.resolve("absent")))) {
             assertRefused(ErrorCode.STORE_MISSING, () -> store.list(""));
             assertRefused(ErrorCode.STORE_MISSING, () -> store.find(KEY));
@@ -172,7 +172,7 @@ class DirectoryStoreTest implements StoreContract {
     }
 
     @Test
-    void makesItsOwnDirectoryButNotWhatItLiesIn() {
+    void createsRootButNotItsParent() {
         var unmounted = new StoreAddress.Directory(scratch.resolve("disk/store"));
 
         assertRefused(
@@ -182,9 +182,10 @@ class DirectoryStoreTest implements StoreContract {
     }
 
     @Test
-    void whatRootMakesInTheHomeOfAnotherIsThatOnes() throws IOException {
+    void givesRootCreatedBySuperuserToOwnerOfParent() throws IOException {
         assumeTrue(
-                "root".equals(System.getProperty("user.name")), "only root may give a file away");
+                "root".equals(System.getProperty("user.name")),
+                "only root can change a file's owner");
         var another =
                 scratch.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("1");
         var home = Files.createDirectory(scratch.resolve("home"));
@@ -209,7 +210,7 @@ class DirectoryStoreTest implements StoreContract {
     }
 
     @Test
-    void refusesADirectoryWhereAnObjectShouldBe() throws Exception {
+    void refusesDirectoryInPlaceOfObject() throws Exception {
         Files.createDirectories(root.resolve(KEY.text()));
 
         try (var store = Stores.open(address())) {
@@ -222,10 +223,10 @@ class DirectoryStoreTest implements StoreContract {
         }
     }
 
-    /// Linux takes no path of more than 4,096 bytes; what cannot be read for another reason fails
-    /// alike.
+    /// Uses Linux's path limit of 4,096 bytes to make a directory unreadable. Other read errors are
+    /// handled the same way.
     @Test
-    void namesAFolderThatCannotBeListed() throws Exception {
+    void reportsFolderThatCannotBeListed() throws Exception {
         var name = "d".repeat(200);
         var deep = scratch.resolve("deep");
         Files.createDirectories(deep.resolve(String.join("/", Collections.nCopies(19, name))));
@@ -235,13 +236,13 @@ class DirectoryStoreTest implements StoreContract {
         try (var store = Stores.open(address())) {
             assertRefused(ErrorCode.STORE_FAILED, () -> store.list("").toList());
         } finally {
-            // Else nobody can delete it.
+            // Otherwise the temporary directory cannot be deleted.
             Files.move(within, deep);
         }
     }
 
     @Test
-    void leavesOutWhatIsNoObjectOfOurs() throws Exception {
+    void skipsFilesThatAreNotObjects() throws Exception {
         Files.writeString(root.resolve("read me.txt"), "x");
         Files.writeString(root.resolve(".hidden"), "x");
         Files.createDirectories(root.resolve("lost+found/deep"));
@@ -254,7 +255,7 @@ class DirectoryStoreTest implements StoreContract {
     }
 
     @Test
-    void deletesTheDirectoriesThatBecomeEmpty() throws Exception {
+    void deletesEmptiedDirectories() throws Exception {
         try (var store = Stores.open(address())) {
             store.put(KEY, SOURCE, PutCondition.IF_ABSENT);
 

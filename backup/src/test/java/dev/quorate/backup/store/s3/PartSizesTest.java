@@ -15,13 +15,13 @@ class PartSizesTest {
     }
 
     @Test
-    void theFirstSixGibibytesTravelInSmallParts() {
+    void usesSmallPartsForFirstSixGibibytes() {
         assertThat(sum(800)).isGreaterThan(6L << 30);
         assertThat(PartSizes.bytesOf(800, FIRST)).isEqualTo(FIRST);
         assertThat(PartSizes.bytesOf(801, FIRST)).isEqualTo(2 * FIRST);
     }
 
-    /// S3 wants every part but the last to have the same or more, never less than 5 MiB.
+    /// S3 requires at least 5 MiB for every part except the last.
     @Test
     void partsNeverShrinkAndFitIntoAnArray() {
         var before = 0;

@@ -16,7 +16,7 @@ import java.net.ServerSocket;
 import java.time.Duration;
 
 class S3ConnectionTest {
-    /// Answers whatever is asked on one connection, until that is closed.
+    /// Responds to all requests on one connection until it is closed.
     private static void serve(ServerSocket server) {
         var answer =
                 "HTTP/1.1 200 OK\r\nContent-Type: application/xml\r\nContent-Length: %d\r\n\r\n%s"
@@ -29,13 +29,13 @@ class S3ConnectionTest {
                 }
             }
         } catch (IOException reset) {
-            // That closes it, too.
+            // A reset also closes the connection.
         }
     }
 
-    /// Left to itself, the client closes them after a minute without use.
+    /// By default, the client keeps idle connections open for a minute.
     @Test
-    void aStoreThatIsClosedLeavesNoConnectionOpen() throws Exception {
+    void closesConnectionsOnClose() throws Exception {
         try (var server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
             var serving = Thread.ofVirtual().start(() -> serve(server));
 

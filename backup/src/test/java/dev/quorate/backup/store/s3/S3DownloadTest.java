@@ -10,10 +10,10 @@ import org.junit.jupiter.api.Test;
 
 import java.io.InterruptedIOException;
 
-/// A server of one object, which is a listing, too: a store asks for one first.
+/// The server's only object is also a valid listing, because the store starts with a list request.
 class S3DownloadTest {
     @Test
-    void whoIsInterruptedWhileItReadsIsToldSo() throws Exception {
+    void throwsInterruptedIoExceptionWhenInterrupted() throws Exception {
         var server = LocalS3.serve(() -> LocalS3.NOTHING);
         try (var store = LocalS3.open(server.getAddress().getPort());
                 var in = store.open(new ObjectKey("dev/one"), 0)) {

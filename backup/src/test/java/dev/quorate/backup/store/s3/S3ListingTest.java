@@ -11,7 +11,7 @@ import dev.quorate.backup.store.StoredObject;
 
 import org.junit.jupiter.api.Test;
 
-/// A server that knows only the older of the two calls that list, and says nothing of it.
+/// Simulates a server that silently responds to ListObjectsV2 in the format of ListObjects.
 class S3ListingTest {
     private volatile boolean truncated;
 
@@ -30,7 +30,7 @@ class S3ListingTest {
     }
 
     @Test
-    void aPartOfTheObjectsDoesNotPassForAll() throws Exception {
+    void rejectsTruncatedListingWithoutContinuationToken() throws Exception {
         var server = LocalS3.serve(this::page);
         try (var store = LocalS3.open(server.getAddress().getPort())) {
             try (var all = store.list("dev/")) {

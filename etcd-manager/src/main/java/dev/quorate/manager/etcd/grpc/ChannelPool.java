@@ -14,11 +14,11 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/// One connection per endpoint, all on the event loop of this process; what waits does so on
-/// virtual threads.
+/// Keeps one connection per endpoint, all on the shared event loop. Blocking work runs on virtual
+/// threads.
 final class ChannelPool implements AutoCloseable {
-    /// etcd's own limit of a request is 1.5 MiB by default, but a fragment of a watch response or
-    /// the list of a cluster's members may be larger; gRPC's default of 4 MiB is too small.
+    /// etcd limits requests to 1.5 MiB by default, but a watch response fragment or a member list
+    /// can be larger. gRPC's default of 4 MiB is too small.
     private static final int MESSAGE_BYTES_MAX = 64 * 1024 * 1024;
 
     private static final int KEEP_ALIVE_SECONDS = 10;
@@ -35,11 +35,11 @@ final class ChannelPool implements AutoCloseable {
         this.tls = tls;
     }
 
-    /// The connection to an endpoint, made when first needed. One whose last attempt failed is
-    /// replaced: gRPC would answer from the old failure while it tries again behind our back, and
-    /// the certificate may be a newer one by now.
+    /// Returns the connection to an endpoint, opening it on first use. A failed connection is
+    /// replaced, because gRPC would keep returning the old error while it reconnects, and the
+    /// certificate may have been renewed.
     ///
-    /// @throws EtcdException of kind `UNTRUSTED` when our TLS files cannot be used
+    /// @throws EtcdException of kind `UNTRUSTED` if the TLS files cannot be used
     synchronized ManagedChannel to(Endpoint endpoint) throws EtcdException {
         if (closed) {
             throw new IllegalStateException("the connections to etcd are closed");
@@ -67,22 +67,22 @@ final class ChannelPool implements AutoCloseable {
                 .maxInboundMessageSize(MESSAGE_BYTES_MAX)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                // A change of membership must never be sent twice, nor a probe wait longer.
+                // A membership change must never be sent twice, and retries would delay probes.
                 .disableRetry()
-                // Members are reached directly, whatever proxy this machine uses for the web.
+                // Connect to members directly, ignoring any HTTP proxy settings.
                 .proxyDetector(address -> null)
                 .build();
     }
 
-    /// Ends all calls, within milliseconds.
+    /// Cancels all calls. Takes only milliseconds.
     @Override
     public void close() {
-        if (end()) {
+        if (closeChannels()) {
             SharedEventLoop.leave();
         }
     }
 
-    private synchronized boolean end() {
+    private synchronized boolean closeChannels() {
         var first = !closed;
         closed = true;
         channels.values().forEach(ManagedChannel::shutdownNow);

@@ -12,14 +12,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// With what we call members: whom we trust and who we are. The files are read anew for each
-/// connection that is opened, so a renewed certificate needs no restart.
+/// The TLS files for connecting to members. They are read again for each new connection, so a
+/// renewed certificate needs no restart.
 ///
-/// @param authorities PEM file with the CA certificates that may sign a member's server certificate
-/// @param certificate PEM file with our client certificate
+/// @param authorities PEM file with the CA certificates that are trusted to sign server
+///   certificates
+/// @param certificate PEM file with the client certificate
 /// @param key PEM file with its PKCS#8 private key
 public record ClientTls(Path authorities, Path certificate, Path key) {
-    /// @throws EtcdException of kind `UNTRUSTED` when a file cannot be used
+    /// @throws EtcdException of kind `UNTRUSTED` if a file cannot be used
     SslContext context() throws EtcdException {
         for (var file : List.of(authorities, certificate, key)) {
             if (!Files.isReadable(file)) {
@@ -35,7 +36,7 @@ public record ClientTls(Path authorities, Path certificate, Path key) {
         } catch (IOException | OperatorException e) {
             throw new EtcdException(
                     EtcdException.Kind.UNTRUSTED,
-                    "cannot use %s with %s and %s: %s"
+                    "cannot use certificate %s with key %s and CA bundle %s: %s"
                             .formatted(certificate, key, authorities, GrpcFailures.reason(e)),
                     e);
         }

@@ -29,9 +29,10 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// Answers like an idle member whose database is empty, over TLS. The JVM's start-up cache is
-/// recorded before there is an etcd on a machine, and holds only what was in use meanwhile:
-/// connections, handshakes and messages included.
+/// A TLS server that responds like an idle member with an empty database.
+///
+/// The JVM startup cache is recorded before etcd is installed, and contains only the classes used
+/// during recording. This server lets the recording include connections, handshakes and messages.
 public final class FakeEtcdServer implements AutoCloseable {
     private final Server server;
 
@@ -39,13 +40,14 @@ public final class FakeEtcdServer implements AutoCloseable {
         this.server = server;
     }
 
-    /// Begins to answer.
+    /// Starts the server.
     ///
-    /// @param hosts of all members; their ids are 1, 2 and so on, and the first one leads
-    /// @param place which of them this is, from 0
-    /// @param files of which the server's pair is presented; a caller must come from the same CA
-    /// @throws IOException when the port is taken
-    public static FakeEtcdServer at(List<HostSpec> hosts, int place, MemberFiles files)
+    /// @param hosts the hosts of all members; member IDs start at 1, and the first member is the
+    ///   leader
+    /// @param index the index of this server's host
+    /// @param files provides the server certificate; clients need a certificate from the same CA
+    /// @throws IOException if the port is in use
+    public static FakeEtcdServer at(List<HostSpec> hosts, int index, MemberFiles files)
             throws IOException {
         var pair = files.server();
         var keys = Tls.keyManager(pair.certificateFile(), pair.keyFile());
@@ -57,7 +59,7 @@ public final class FakeEtcdServer implements AutoCloseable {
         var header =
                 ResponseHeader.newBuilder()
                         .setClusterId(1)
-                        .setMemberId(1L + place)
+                        .setMemberId(1L + index)
                         .setRevision(1)
                         .setRaftTerm(1)
                         .build();
@@ -86,7 +88,7 @@ public final class FakeEtcdServer implements AutoCloseable {
         return new FakeEtcdServer(
                 NettyServerBuilder.forAddress(
                                 new InetSocketAddress(
-                                        hosts.get(place).address(), hosts.get(place).clientPort()))
+                                        hosts.get(index).address(), hosts.get(index).clientPort()))
                         .sslContext(tls)
                         .addService(always(MaintenanceGrpc.getStatusMethod(), status))
                         .addService(always(ClusterGrpc.getMemberListMethod(), members))

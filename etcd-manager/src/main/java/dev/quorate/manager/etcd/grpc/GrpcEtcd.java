@@ -33,12 +33,12 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/// etcd over gRPC, one connection per endpoint. No call waits for a member to come up, each ends by
-/// its deadline, and none is ever repeated.
+/// Implements [Etcd] over gRPC, with one connection per endpoint. Calls do not wait for a member to
+/// become ready and are never retried.
 public final class GrpcEtcd implements Etcd {
     private final ChannelPool channels;
 
-    /// @param tls used for every endpoint; there is no way to call a member without TLS
+    /// @param tls used for every endpoint; plaintext connections are not supported
     public GrpcEtcd(ClientTls tls) {
         this.channels = new ChannelPool(tls);
     }
@@ -65,11 +65,11 @@ public final class GrpcEtcd implements Etcd {
             return ResponseMapper.members(
                     call(channel, ClusterGrpc.getMemberListMethod(), request, options), barrier);
         } catch (StatusException e) {
-            throw GrpcFailures.of(endpoint, "the member list", deadline, e);
+            throw GrpcFailures.of(endpoint, "member list", deadline, e);
         }
     }
 
-    /// That the data is denied to us is no matter: etcd checks that after the read went through the
+    /// Ignores "permission denied", because etcd checks permissions after the read has passed the
     /// quorum.
     private static void readThroughQuorum(Channel channel, CallOptions options)
             throws StatusException, InterruptedException {
@@ -88,7 +88,7 @@ public final class GrpcEtcd implements Etcd {
         var sent = new SendTracker();
         var options = within(deadline).withStreamTracerFactory(sent);
         try {
-            return new ChangeOutcome.Done(carryOut(channels.to(endpoint), change, options));
+            return new ChangeOutcome.Done(execute(channels.to(endpoint), change, options));
         } catch (EtcdException e) {
             return new ChangeOutcome.Refused(Refusal.NOT_SENT, GrpcFailures.reason(e));
         } catch (StatusException e) {
@@ -101,11 +101,11 @@ public final class GrpcEtcd implements Etcd {
             case MembershipChange.AddLearner(var peerUrl) -> "adding " + peerUrl + " as a learner";
             case MembershipChange.Remove(var member) -> "removing " + member;
             case MembershipChange.Promote(var learner) -> "promoting " + learner;
-            case MembershipChange.MoveLeader(var target) -> "moving the lead to " + target;
+            case MembershipChange.MoveLeader(var target) -> "transferring leadership to " + target;
         };
     }
 
-    private static MemberId carryOut(Channel channel, MembershipChange change, CallOptions options)
+    private static MemberId execute(Channel channel, MembershipChange change, CallOptions options)
             throws StatusException, InterruptedException {
         return switch (change) {
             case MembershipChange.AddLearner(var peerUrl) -> {
@@ -139,17 +139,17 @@ public final class GrpcEtcd implements Etcd {
     public MemberHash hash(Endpoint endpoint, long revision, Duration deadline)
             throws EtcdException, InterruptedException {
         if (revision < 0) {
-            throw new IllegalArgumentException("a hash at revision " + revision);
+            throw new IllegalArgumentException("invalid HashKV revision: " + revision);
         }
         var request = HashKVRequest.newBuilder().setRevision(revision).build();
         try {
-            var answer =
+            var response =
                     call(
                             channels.to(endpoint),
                             MaintenanceGrpc.getHashKVMethod(),
                             request,
                             within(deadline));
-            return ResponseMapper.hash(answer, revision);
+            return ResponseMapper.hash(response, revision);
         } catch (StatusException e) {
             throw GrpcFailures.of(endpoint, "HashKV at revision " + revision, deadline, e);
         }
@@ -171,7 +171,7 @@ public final class GrpcEtcd implements Etcd {
                 Deadline.after(deadline.toNanos(), TimeUnit.NANOSECONDS));
     }
 
-    /// A read that fetches nothing: it counts a key that nobody uses.
+    /// Builds a read that transfers no data: it counts an unused key.
     static RangeRequest read(boolean serializable) {
         return RangeRequest.newBuilder()
                 .setKey(ByteString.copyFrom(new byte[1]))
@@ -180,7 +180,7 @@ public final class GrpcEtcd implements Etcd {
                 .build();
     }
 
-    /// One call on the caller's thread.
+    /// Makes one blocking call.
     static <RequestT, ResponseT> ResponseT call(
             Channel channel,
             MethodDescriptor<RequestT, ResponseT> method,
@@ -190,7 +190,7 @@ public final class GrpcEtcd implements Etcd {
         try {
             return ClientCalls.blockingV2UnaryCall(channel, method, options, request);
         } catch (StatusException e) {
-            // gRPC tells an interrupt as a cancelled call and leaves the flag set.
+            // gRPC reports an interrupt as a canceled call and leaves the interrupt flag set.
             if (e.getStatus().getCode() == Status.Code.CANCELLED && Thread.interrupted()) {
                 throw new InterruptedException();
             }

@@ -1,5 +1,6 @@
 package dev.quorate.manager.etcd.grpc;
 
+import dev.quorate.Text;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 
@@ -14,19 +15,19 @@ import java.util.stream.Stream;
 
 import javax.net.ssl.SSLException;
 
-/// What a failed call means, from gRPC's status, etcd's words and the causes below.
+/// Classifies a failed call by its gRPC status, etcd's error text and the underlying causes.
 final class GrpcFailures {
-    /// Netty reports a peer that goes away during the handshake as a failure of TLS.
+    /// Netty reports a peer that disconnects during the handshake as a TLS failure.
     private static final String CLOSED_IN_HANDSHAKE = "Connection closed while SSL/TLS handshake";
 
     private static final int CAUSES_MAX = 16;
 
     private GrpcFailures() {}
 
-    /// The failure of a call.
+    /// Builds the exception for a failed call.
     ///
-    /// @param where the endpoint, or several
-    /// @param call what was asked, as a person would name it
+    /// @param where one or more endpoints
+    /// @param call the name of the request, for the message
     static EtcdException of(
             String where, String call, Duration deadline, Status status, Exception cause) {
         var kind = kind(status);
@@ -38,15 +39,15 @@ final class GrpcFailures {
         return of(endpoint.toString(), call, deadline, failure.getStatus(), failure);
     }
 
-    /// Whether etcd itself denied us the data. For a read it does so last, after the quorum or the
-    /// store answered (`server/etcdserver/v3_server.go`, Range), as `etcdctl endpoint health`
-    /// knows.
+    /// Returns whether etcd itself denied access. For a read, etcd checks this last, after the
+    /// quorum or the store has responded (`server/etcdserver/v3_server.go`, Range). `etcdctl
+    /// endpoint health` relies on the same order.
     static boolean isDeniedByServer(Status status) {
         var words = words(status);
         return words.equals("etcdserver: permission denied")
                 || words.equals("etcdserver: user name is empty")
                 || words.equals("etcdserver: user name not found")
-                // Before 3.6 Maintenance calls say it with these words, as UNKNOWN.
+                // Before 3.6, Maintenance calls use this prefix, with code UNKNOWN.
                 || words.startsWith("auth: ");
     }
 
@@ -90,23 +91,23 @@ final class GrpcFailures {
         if (causes.stream().anyMatch(SslHandshakeTimeoutException.class::isInstance)) {
             return EtcdException.Kind.DEADLINE;
         }
-        return causes.stream().anyMatch(GrpcFailures::isDistrust)
+        return causes.stream().anyMatch(GrpcFailures::isTlsRejection)
                 ? EtcdException.Kind.UNTRUSTED
                 : EtcdException.Kind.UNREACHABLE;
     }
 
-    private static boolean isDistrust(Throwable cause) {
+    private static boolean isTlsRejection(Throwable cause) {
         return cause instanceof GeneralSecurityException
                 || (cause instanceof SSLException
                         && !String.valueOf(cause.getMessage()).startsWith(CLOSED_IN_HANDSHAKE));
     }
 
-    /// etcd's or the transport's own words for a failure; never empty.
+    /// Returns the error text from etcd or the transport; never empty.
     static String words(Status status) {
         var deepest = causes(status).reduce((earlier, later) -> later).map(GrpcFailures::reason);
         var description =
                 Optional.ofNullable(status.getDescription()).filter(text -> !text.isBlank());
-        // For a broken connection gRPC says "io exception" and keeps the reason in the cause.
+        // For a broken connection, gRPC reports "io exception" and puts the reason in the cause.
         return status.getCode() == Status.Code.UNAVAILABLE
                 ? deepest.or(() -> description).orElse("unavailable")
                 : description.or(() -> deepest).orElse(status.getCode().name());
@@ -122,13 +123,14 @@ final class GrpcFailures {
         return switch (kind) {
             case DEADLINE ->
                     status.getCode() == Status.Code.DEADLINE_EXCEEDED
-                            ? "%s: no answer to %s within %s s"
-                                    .formatted(where, call, deadline.toMillis() / 1000.0)
+                            ? "%s: %s timed out after %s"
+                                    .formatted(where, call, Text.duration(deadline))
                             : "%s: %s: %s".formatted(where, call, words(status));
-            case UNREACHABLE -> "%s: cannot be reached: %s".formatted(where, words(status));
+            case UNREACHABLE -> "cannot reach %s: %s".formatted(where, words(status));
             case UNTRUSTED, DENIED, OUT_OF_RANGE, OTHER ->
                     "%s: %s: %s".formatted(where, call, words(status));
-            case UNSUPPORTED -> "%s: this etcd knows no %s".formatted(where, call);
+            case UNSUPPORTED ->
+                    "%s: %s is not supported by this etcd version".formatted(where, call);
         };
     }
 

@@ -23,14 +23,14 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// [WatchClient] over gRPC, one connection per endpoint. No call is ever repeated.
+/// Implements [WatchClient] over gRPC, with one connection per endpoint. Calls are never retried.
 public final class GrpcWatchClient implements WatchClient {
-    /// etcd's TTL of a lease that it does not know (`lease/leasehttp/http.go`, `v3_server.go`).
+    /// The TTL that etcd returns for an unknown lease (`lease/leasehttp/http.go`, `v3_server.go`).
     private static final long NO_SUCH_LEASE = -1;
 
     private final ChannelPool channels;
 
-    /// @param tls used for every endpoint; there is no way to call a member without TLS
+    /// @param tls used for every endpoint; plaintext connections are not supported
     public GrpcWatchClient(ClientTls tls) {
         this.channels = new ChannelPool(tls);
     }
@@ -39,7 +39,7 @@ public final class GrpcWatchClient implements WatchClient {
     public WatchStream watch(Endpoint endpoint, long startRevision, Duration deadline)
             throws EtcdException, InterruptedException {
         if (startRevision < 1) {
-            throw new IllegalArgumentException("no revision to start at: " + startRevision);
+            throw new IllegalArgumentException("invalid start revision: " + startRevision);
         }
         var call = new WatchCall(endpoint, channels.to(endpoint));
         var opened = false;
@@ -58,9 +58,9 @@ public final class GrpcWatchClient implements WatchClient {
     public StoreRevision revision(Endpoint endpoint, Duration deadline)
             throws EtcdException, InterruptedException {
         var header =
-                ask(
+                send(
                                 endpoint,
-                                "a linearizable read",
+                                "linearizable read",
                                 KVGrpc.getRangeMethod(),
                                 GrpcEtcd.read(false),
                                 deadline)
@@ -78,7 +78,12 @@ public final class GrpcWatchClient implements WatchClient {
                         .setRevision(revision)
                         .build();
         try {
-            ask(endpoint, "a read of the past", KVGrpc.getRangeMethod(), request, deadline);
+            send(
+                    endpoint,
+                    "read at revision " + revision,
+                    KVGrpc.getRangeMethod(),
+                    request,
+                    deadline);
             return true;
         } catch (EtcdException e) {
             if (e.kind() == EtcdException.Kind.OUT_OF_RANGE) {
@@ -91,31 +96,31 @@ public final class GrpcWatchClient implements WatchClient {
     @Override
     public OptionalLong grantedSeconds(Endpoint endpoint, long lease, Duration deadline)
             throws EtcdException, InterruptedException {
-        var answer =
-                ask(
+        var response =
+                send(
                         endpoint,
-                        "the time to live of a lease",
+                        "lease TTL request",
                         LeaseGrpc.getLeaseTimeToLiveMethod(),
                         LeaseTimeToLiveRequest.newBuilder().setID(lease).build(),
                         deadline);
-        return answer.getTTL() == NO_SUCH_LEASE || answer.getGrantedTTL() <= 0
+        return response.getTTL() == NO_SUCH_LEASE || response.getGrantedTTL() <= 0
                 ? OptionalLong.empty()
-                : OptionalLong.of(answer.getGrantedTTL());
+                : OptionalLong.of(response.getGrantedTTL());
     }
 
     @Override
     public Set<Long> leases(Endpoint endpoint, Duration deadline)
             throws EtcdException, InterruptedException {
-        // A member lists those that it knows itself, and after this read it knows all.
+        // A member lists leases from its local state. The linearizable read brings that up to date.
         revision(endpoint, deadline);
-        var answer =
-                ask(
+        var response =
+                send(
                         endpoint,
-                        "a list of leases",
+                        "lease list",
                         LeaseGrpc.getLeaseLeasesMethod(),
                         LeaseLeasesRequest.getDefaultInstance(),
                         deadline);
-        return answer.getLeasesList().stream()
+        return response.getLeasesList().stream()
                 .map(LeaseStatus::getID)
                 .collect(Collectors.toUnmodifiableSet());
     }
@@ -124,14 +129,14 @@ public final class GrpcWatchClient implements WatchClient {
     public AuthState auth(Endpoint endpoint, Duration deadline)
             throws EtcdException, InterruptedException {
         try {
-            var answer =
-                    ask(
+            var response =
+                    send(
                             endpoint,
-                            "the state of users and roles",
+                            "auth status",
                             AuthGrpc.getAuthStatusMethod(),
                             AuthStatusRequest.getDefaultInstance(),
                             deadline);
-            return new AuthState(answer.getEnabled(), answer.getAuthRevision());
+            return new AuthState(response.getEnabled(), response.getAuthRevision());
         } catch (EtcdException e) {
             if (e.kind() == EtcdException.Kind.UNSUPPORTED) {
                 return AuthState.UNKNOWN;
@@ -140,7 +145,7 @@ public final class GrpcWatchClient implements WatchClient {
         }
     }
 
-    private <RequestT, ResponseT> ResponseT ask(
+    private <RequestT, ResponseT> ResponseT send(
             Endpoint endpoint,
             String call,
             MethodDescriptor<RequestT, ResponseT> method,

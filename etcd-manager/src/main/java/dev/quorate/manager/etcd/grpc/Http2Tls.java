@@ -10,9 +10,9 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 
-/// What gRPC needs of TLS: the JDK's, agreeing on HTTP/2. gRPC's own set-up first reads every CA
-/// certificate that the JDK trusts, only to learn whether it can negotiate a protocol; that would
-/// be a tenth of the time of a short command.
+/// Configures the JDK's TLS provider to negotiate HTTP/2. gRPC's own setup first loads all CA
+/// certificates that the JDK trusts, only to test for ALPN support, which would take a tenth of a
+/// short command's time.
 final class Http2Tls {
     private static final ApplicationProtocolConfig HTTP_2 =
             new ApplicationProtocolConfig(

@@ -31,13 +31,13 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/// Keys and values of a cluster, through whichever of its endpoints is connected. Reads are
-/// linearizable. Keys are UTF-8 text, values bytes.
+/// Reads and writes keys through any reachable endpoint of a cluster. Reads are linearizable. Keys
+/// are UTF-8 text and values are bytes.
 ///
-/// Every call ends by the deadline. A write that fails may have happened all the same, unless the
-/// kind of the failure says that etcd was never reached.
+/// Every call has a deadline. A failed write may still have been applied, unless the kind of
+/// failure shows that etcd was never reached.
 public final class KeyValueClient implements AutoCloseable {
-    /// As a first key: the least there is. As the end of a range: no end.
+    /// The lowest key when used as a range start, and "no limit" when used as a range end.
     private static final ByteSequence ZERO = ByteSequence.from(new byte[1]);
 
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
@@ -48,8 +48,8 @@ public final class KeyValueClient implements AutoCloseable {
     private static final long PAGE_KEYS_MAX = 4096;
     private static final long PAGE_BYTES = 1 << 20;
 
-    /// The launcher gives us a heap of 256 MiB, and an answer is there more than once.
-    private static final int ANSWER_BYTES_MAX = 64 << 20;
+    /// The launcher sets a 256 MiB heap, and a response is held in memory more than once.
+    private static final int RESPONSE_BYTES_MAX = 64 << 20;
 
     private final Client client;
     private final KV keys;
@@ -64,8 +64,8 @@ public final class KeyValueClient implements AutoCloseable {
     }
 
     /// @param endpoints at least one, all of the same cluster
-    /// @param deadline of each call, retries included
-    /// @throws EtcdException of kind `UNTRUSTED` when the TLS files cannot be used
+    /// @param deadline for each call, including retries
+    /// @throws EtcdException of kind `UNTRUSTED` if the TLS files cannot be used
     public static KeyValueClient of(List<Endpoint> endpoints, ClientTls tls, Duration deadline)
             throws EtcdException {
         var urls = endpoints.stream().map(endpoint -> "https://" + endpoint);
@@ -73,10 +73,10 @@ public final class KeyValueClient implements AutoCloseable {
                 Client.builder()
                         .endpoints(urls.toArray(String[]::new))
                         .sslContext(tls.context())
-                        // Left alone, a call to a cluster that is down would never end.
+                        // By default, a call to a cluster that is down would wait forever.
                         .waitForReady(false)
                         .interceptor(new Deadlines(deadline))
-                        .maxInboundMessageSize(ANSWER_BYTES_MAX)
+                        .maxInboundMessageSize(RESPONSE_BYTES_MAX)
                         .keepaliveTime(KEEP_ALIVE)
                         .keepaliveTimeout(KEEP_ALIVE_TIMEOUT)
                         .build();
@@ -84,43 +84,43 @@ public final class KeyValueClient implements AutoCloseable {
         return new KeyValueClient(client, where, deadline);
     }
 
-    /// The value of a key; empty when there is no such key.
+    /// Returns the value of a key, or empty if the key does not exist.
     public Optional<byte[]> get(String key) throws EtcdException, InterruptedException {
-        var found = answer("get " + key, keys.get(bytes(key))).getKvs();
+        var found = await("get " + key, keys.get(bytes(key))).getKvs();
         return found.stream().findFirst().map(pair -> pair.getValue().getBytes());
     }
 
     /// @return the revision at which the value was written
     public long put(String key, byte[] value) throws EtcdException, InterruptedException {
-        var answer = answer("put " + key, keys.put(bytes(key), ByteSequence.from(value)));
-        return answer.getHeader().getRevision();
+        var response = await("put " + key, keys.put(bytes(key), ByteSequence.from(value)));
+        return response.getHeader().getRevision();
     }
 
-    /// @return whether the key was there
+    /// @return whether the key existed
     public boolean delete(String key) throws EtcdException, InterruptedException {
-        return answer("delete " + key, keys.delete(bytes(key))).getDeleted() > 0;
+        return await("delete " + key, keys.delete(bytes(key))).getDeleted() > 0;
     }
 
-    /// The number of keys that begin with a prefix; with an empty one, of all keys.
+    /// Counts the keys with a prefix. An empty prefix counts all keys.
     public long count(String prefix) throws EtcdException, InterruptedException {
         var option = GetOption.builder().withCountOnly(true);
-        var answer =
+        var response =
                 prefix.isEmpty()
                         ? keys.get(ZERO, option.withRange(ZERO).build())
                         : keys.get(bytes(prefix), option.isPrefix(true).build());
-        return answer("count " + prefix, answer).getCount();
+        return await("count " + prefix, response).getCount();
     }
 
-    /// The number of all keys at a revision that is not compacted away.
+    /// Counts all keys at a revision that has not been compacted.
     public long countAt(long revision) throws EtcdException, InterruptedException {
         var option = GetOption.builder().withCountOnly(true).withRange(ZERO).withRevision(revision);
-        return answer("count at " + revision, keys.get(ZERO, option.build())).getCount();
+        return await("count at " + revision, keys.get(ZERO, option.build())).getCount();
     }
 
-    /// What a key holds.
+    /// A key with its value and metadata.
     ///
-    /// @param version the number of puts since the key came into being
-    /// @param lease that the key hangs on, or 0
+    /// @param version the number of puts since the key was created
+    /// @param lease the key's lease, or 0
     public record Held(
             byte[] key,
             byte[] value,
@@ -139,29 +139,29 @@ public final class KeyValueClient implements AutoCloseable {
         }
     }
 
-    /// What any key holds; empty when there is no such key.
+    /// Looks up a binary key. Returns empty if it does not exist.
     public Optional<Held> find(byte[] key) throws EtcdException, InterruptedException {
-        return answer("get a key", keys.get(ByteSequence.from(key))).getKvs().stream()
+        return await("get", keys.get(ByteSequence.from(key))).getKvs().stream()
                 .findFirst()
                 .map(Held::of);
     }
 
-    /// Writes a value unless somebody else changed the key.
+    /// Writes a value unless the key was modified concurrently.
     ///
-    /// @param modRevision of the key's last change that is known; 0 when it must not be there
-    /// @return whether it was written
+    /// @param modRevision the expected mod revision; 0 if the key must not exist
+    /// @return whether the value was written
     public boolean putUnlessChanged(byte[] key, byte[] value, long modRevision)
             throws EtcdException, InterruptedException {
         var name = ByteSequence.from(key);
         var unchanged = new Cmp(name, Cmp.Op.EQUAL, CmpTarget.modRevision(modRevision));
         var put = Op.put(name, ByteSequence.from(value), PutOption.DEFAULT);
-        return answer("put a key", keys.txn().If(unchanged).Then(put).commit()).isSucceeded();
+        return await("put", keys.txn().If(unchanged).Then(put).commit()).isSucceeded();
     }
 
-    /// Gives every key at a revision to a consumer, in their order. Memory is that of a page; where
-    /// small values are followed by large ones, one is asked for again in smaller pages.
+    /// Passes every key at a revision to a consumer, in key order, holding one page in memory. A
+    /// page that is too large is requested again with a smaller limit.
     ///
-    /// @param revision that is not compacted away
+    /// @param revision must not be compacted
     public void forEach(long revision, Consumer<Held> consumer)
             throws EtcdException, InterruptedException {
         var from = ZERO;
@@ -171,7 +171,7 @@ public final class KeyValueClient implements AutoCloseable {
                     GetOption.builder().withRange(ZERO).withRevision(revision).withLimit(limit);
             GetResponse page;
             try {
-                page = answer("read all keys", keys.get(from, option.build()));
+                page = await("range read", keys.get(from, option.build()));
             } catch (EtcdException refused) {
                 if (limit == 1
                         || Status.fromThrowable(refused).getCode()
@@ -195,7 +195,7 @@ public final class KeyValueClient implements AutoCloseable {
         }
     }
 
-    private <T> T answer(String call, CompletableFuture<T> pending)
+    private <T> T await(String call, CompletableFuture<T> pending)
             throws EtcdException, InterruptedException {
         try {
             return pending.get(deadline.toNanos(), TimeUnit.NANOSECONDS);
@@ -217,8 +217,8 @@ public final class KeyValueClient implements AutoCloseable {
         client.close();
     }
 
-    /// jetcd has no deadlines of its own, so a call to a frozen member would go on after we gave
-    /// up.
+    /// Adds a deadline to each call. jetcd sets none, so a call to a frozen member would continue
+    /// after the caller gave up.
     private record Deadlines(Duration deadline) implements ClientInterceptor {
         @Override
         public <RequestT, ResponseT> ClientCall<RequestT, ResponseT> interceptCall(

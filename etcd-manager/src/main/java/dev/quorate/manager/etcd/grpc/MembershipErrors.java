@@ -12,11 +12,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// What a failed change of membership means: refused for certain, or unknown.
+/// Classifies a failed membership change as definitely refused or unknown.
 ///
-/// etcd's words decide, as they do for its own client (`api/v3rpc/rpctypes/error.go`): they have
-/// been the same since 3.4, while codes changed (`not supported for learner` was UNAVAILABLE until
-/// 3.5, FAILED_PRECONDITION since).
+/// The error text decides, as in etcd's own client (`api/v3rpc/rpctypes/error.go`). The texts have
+/// been stable since 3.4, but the codes have not (`not supported for learner` was UNAVAILABLE until
+/// 3.5 and is FAILED_PRECONDITION since).
 final class MembershipErrors {
     private static final Map<String, Refusal> REFUSALS =
             Map.of(
@@ -30,7 +30,8 @@ final class MembershipErrors {
                     Refusal.TOO_MANY_LEARNERS,
                     "etcdserver: Peer URLs already exists",
                     Refusal.PEER_URL_EXISTS,
-                    // An id is made of peer URLs and the second: this is the same URL, within it.
+                    // A member ID is derived from the peer URLs and the time in seconds, so this is
+                    // the same URL added twice within a second.
                     "etcdserver: member ID already exist",
                     Refusal.PEER_URL_EXISTS,
                     "etcdserver: member not found",
@@ -42,9 +43,9 @@ final class MembershipErrors {
                     "etcdserver: not capable",
                     Refusal.OTHER);
 
-    /// Codes with which etcd refuses a request before it proposes it to the cluster, or after the
-    /// cluster agreed that it is void. UNKNOWN, UNAVAILABLE and the like also cover requests that
-    /// were on their way.
+    /// Codes that etcd returns before it proposes a request, or after the cluster has rejected it.
+    /// Other codes, such as UNKNOWN and UNAVAILABLE, are also used for requests that were in
+    /// flight.
     private static final Set<Status.Code> REFUSING =
             Set.of(
                     Status.Code.INVALID_ARGUMENT,
@@ -54,14 +55,14 @@ final class MembershipErrors {
                     Status.Code.UNAUTHENTICATED,
                     Status.Code.UNIMPLEMENTED);
 
-    /// Said of a learner that is a voter already. A follower that is asked to promote asks the
-    /// leader over and over (`server/etcdserver/server.go`, PromoteMember): this may be the echo of
-    /// its own success. So may `no leader`, which is UNAVAILABLE anyway.
+    /// Returned if the learner is already a voter. A follower forwards a promotion to the leader
+    /// and retries (`server/etcdserver/server.go`, PromoteMember), so this error can result from
+    /// its own successful attempt. The same is true of `no leader`, which is UNAVAILABLE anyway.
     private static final String NO_LEARNER = "etcdserver: can only promote a learner member";
 
     private MembershipErrors() {}
 
-    /// @param call what was asked, as a person would name it
+    /// @param call the name of the request, for the message
     /// @param sent whether the request may have left this process
     static ChangeOutcome ofFailure(
             Endpoint endpoint, String call, Duration deadline, StatusException e, boolean sent) {

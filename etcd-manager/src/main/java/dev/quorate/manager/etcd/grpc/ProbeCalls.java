@@ -17,8 +17,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/// Asks one member for its status, a linearizable and a serializable read, side by side and with
-/// one deadline, so that a frozen member costs it once.
+/// Sends one member a status request, a linearizable read and a serializable read. The calls run
+/// concurrently with one deadline, so a frozen member delays the probe only once.
 final class ProbeCalls {
     private final Endpoint endpoint;
     private final Duration deadline;
@@ -28,8 +28,8 @@ final class ProbeCalls {
         this.deadline = deadline;
     }
 
-    /// @param status only of the part that asks for it
-    /// @param problem empty when the part succeeded
+    /// @param status present only for the status request
+    /// @param problem empty if the call succeeded
     private record Part(Optional<EndpointProbe.Status> status, String problem) {
         boolean succeeded() {
             return problem.isEmpty();
@@ -38,13 +38,13 @@ final class ProbeCalls {
 
     EndpointProbe ask(Channel channel) throws InterruptedException {
         var options = GrpcEtcd.within(deadline);
-        List<Callable<Part>> questions =
+        List<Callable<Part>> calls =
                 List.of(
                         () -> status(channel, options),
                         () -> read(channel, options, false),
                         () -> read(channel, options, true));
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            var parts = threads.invokeAll(questions).stream().map(Future::resultNow).toList();
+            var parts = threads.invokeAll(calls).stream().map(Future::resultNow).toList();
             var status = parts.get(0).status();
             return new EndpointProbe(
                     status,
@@ -79,7 +79,7 @@ final class ProbeCalls {
             GrpcEtcd.call(channel, KVGrpc.getRangeMethod(), GrpcEtcd.read(serializable), options);
         } catch (StatusException e) {
             if (!GrpcFailures.isDeniedByServer(e.getStatus())) {
-                return failed(serializable ? "a serializable read" : "a linearizable read", e);
+                return failed(serializable ? "serializable read" : "linearizable read", e);
             }
         }
         return new Part(Optional.empty(), "");

@@ -13,30 +13,30 @@ import dev.quorate.manager.spec.value.MemberId;
 import java.util.List;
 import java.util.Optional;
 
-/// etcd's messages as our records.
+/// Converts etcd's protobuf responses to records.
 final class ResponseMapper {
     private ResponseMapper() {}
 
-    static EndpointProbe.Status status(StatusResponse answer) {
-        var leader = answer.getLeader();
+    static EndpointProbe.Status status(StatusResponse response) {
+        var leader = response.getLeader();
         return new EndpointProbe.Status(
-                answer.getHeader().getClusterId(),
-                new MemberId(answer.getHeader().getMemberId()),
+                response.getHeader().getClusterId(),
+                new MemberId(response.getHeader().getMemberId()),
                 leader == 0 ? Optional.empty() : Optional.of(new MemberId(leader)),
-                answer.getIsLearner(),
-                answer.getRaftTerm(),
-                answer.getRaftIndex(),
-                answer.getRaftAppliedIndex(),
-                answer.getHeader().getRevision(),
-                answer.getVersion(),
-                answer.getStorageVersion(),
-                answer.getDbSize(),
-                answer.getDbSizeInUse(),
-                answer.getErrorsList());
+                response.getIsLearner(),
+                response.getRaftTerm(),
+                response.getRaftIndex(),
+                response.getRaftAppliedIndex(),
+                response.getHeader().getRevision(),
+                response.getVersion(),
+                response.getStorageVersion(),
+                response.getDbSize(),
+                response.getDbSizeInUse(),
+                response.getErrorsList());
     }
 
-    /// The alarms that concern the member that answered. Its status has them all, from its own
-    /// store; the Alarm call would put an entry into the raft log for each look, and fail without a
+    /// Returns the alarms that apply to the responding member. They are taken from its status,
+    /// which is local. The Alarm call would append a Raft entry for each probe and fail without
     /// quorum.
     static List<String> alarms(EndpointProbe.Status status) {
         return Alarm.among(status.errors()).stream()
@@ -47,13 +47,13 @@ final class ResponseMapper {
                 .toList();
     }
 
-    static MemberList members(MemberListResponse answer, boolean confirmed) {
+    static MemberList members(MemberListResponse response, boolean confirmed) {
         return new MemberList(
-                answer.getHeader().getClusterId(),
-                new MemberId(answer.getHeader().getMemberId()),
-                answer.getHeader().getRaftTerm(),
+                response.getHeader().getClusterId(),
+                new MemberId(response.getHeader().getMemberId()),
+                response.getHeader().getRaftTerm(),
                 confirmed,
-                answer.getMembersList().stream().map(ResponseMapper::member).toList());
+                response.getMembersList().stream().map(ResponseMapper::member).toList());
     }
 
     private static MemberList.EtcdMember member(Member member) {
@@ -65,11 +65,11 @@ final class ResponseMapper {
                 member.getIsLearner());
     }
 
-    static MemberHash hash(HashKVResponse answer, long revision) {
+    static MemberHash hash(HashKVResponse response, long revision) {
         return new MemberHash(
-                new MemberId(answer.getHeader().getMemberId()),
-                revision == 0 ? answer.getHeader().getRevision() : revision,
-                answer.getCompactRevision(),
-                answer.getHash());
+                new MemberId(response.getHeader().getMemberId()),
+                revision == 0 ? response.getHeader().getRevision() : revision,
+                response.getCompactRevision(),
+                response.getHash());
     }
 }

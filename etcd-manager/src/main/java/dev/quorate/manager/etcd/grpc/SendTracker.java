@@ -4,7 +4,7 @@ import io.grpc.Attributes;
 import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
 
-/// Notes whether a call was ever put on a connection. Until then nobody but us has seen it.
+/// Records whether a call was ever written to a connection. If not, no server can have received it.
 final class SendTracker extends ClientStreamTracer.Factory {
     private volatile boolean any;
 

@@ -8,9 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.TimeUnit;
 
-/// The thread that moves the bytes of all connections of this process: one, however many clusters
-/// it watches. It ends with the last that uses it, within milliseconds, since a command must not
-/// outlive its output.
+/// The single I/O thread for all etcd connections of this process. It stops within milliseconds
+/// after its last user leaves, so that a command exits promptly.
 final class SharedEventLoop {
     private static final int CLOSE_WAIT_SECONDS = 1;
 
@@ -19,12 +18,12 @@ final class SharedEventLoop {
 
     private SharedEventLoop() {}
 
-    /// To be left once for each time that it was joined.
+    /// Returns the event loop. Each call must be paired with [#leave].
     static synchronized EventLoop join() {
         var loop = shared;
         if (loop == null) {
-            // A bare loop, not a group of one: the end of a group is announced on Netty's global
-            // executor, whose thread then lingers for a second and is no daemon.
+            // Use a single loop, not a group of one. A group announces its shutdown on Netty's
+            // global executor, whose non-daemon thread then lingers for a second.
             loop =
                     new SingleThreadIoEventLoop(
                             null,

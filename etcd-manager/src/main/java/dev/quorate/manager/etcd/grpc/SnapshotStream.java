@@ -1,5 +1,6 @@
 package dev.quorate.manager.etcd.grpc;
 
+import dev.quorate.Text;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.proto.MaintenanceGrpc;
@@ -20,8 +21,8 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Reads one snapshot, a message at a time on the caller's thread, so that a slow sink slows etcd
-/// down and memory stays flat.
+/// Reads a snapshot one message at a time on the caller's thread, so that a slow sink applies back
+/// pressure to etcd and memory use stays constant.
 final class SnapshotStream {
     private static final String CALL = "snapshot";
 
@@ -33,7 +34,7 @@ final class SnapshotStream {
         this.idleDeadline = idleDeadline;
     }
 
-    /// @return the number of bytes written, etcd's 32-byte trailer included
+    /// @return the number of bytes written, including etcd's 32-byte trailer
     long copy(Channel channel, OutputStream sink)
             throws EtcdException, IOException, InterruptedException {
         var call =
@@ -47,13 +48,13 @@ final class SnapshotStream {
         } catch (StatusException e) {
             throw GrpcFailures.of(endpoint, CALL, idleDeadline, e);
         } finally {
-            // Without effect on a call that has ended; else etcd must not go on sending.
-            call.cancel("the snapshot is no longer wanted", null);
+            // Stops etcd from sending more. Has no effect on a finished call.
+            call.cancel("snapshot canceled by the client", null);
         }
     }
 
-    /// The idle deadline counts bytes, not messages: empty ones are no progress. The time that the
-    /// sink takes is not etcd's.
+    /// Only non-empty messages reset the idle deadline. Time spent in the sink does not count
+    /// toward it.
     private long copy(BlockingClientCall<?, SnapshotResponse> call, OutputStream sink)
             throws EtcdException, IOException, InterruptedException, StatusException {
         var written = 0L;
@@ -73,8 +74,8 @@ final class SnapshotStream {
         if (written == 0 || remaining != 0) {
             throw new EtcdException(
                     EtcdException.Kind.OTHER,
-                    "%s: the snapshot ended after %d bytes, before it was complete"
-                            .formatted(endpoint, written));
+                    "%s: incomplete snapshot: the stream ended after %s"
+                            .formatted(endpoint, Text.count(written, "byte")));
         }
         return written;
     }
@@ -91,8 +92,11 @@ final class SnapshotStream {
         } catch (TimeoutException e) {
             throw new EtcdException(
                     EtcdException.Kind.DEADLINE,
-                    "%s: no more bytes of the snapshot for %s s, after %d"
-                            .formatted(endpoint, idleDeadline.toMillis() / 1000.0, written),
+                    "%s: snapshot stalled: no data for %s after %s"
+                            .formatted(
+                                    endpoint,
+                                    Text.duration(idleDeadline),
+                                    Text.count(written, "byte")),
                     e);
         }
     }

@@ -22,17 +22,18 @@ import java.util.Optional;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// The watch itself. Messages are decoded on the connection's own thread and queued; the next one
-/// is asked for only while the queue is small, so memory is bounded by bytes and not by messages.
+/// Implements [WatchStream] over gRPC. Messages are decoded on the connection's thread and queued.
+/// The next message is requested only while the queue is small, so memory is bounded in bytes
+/// rather than in messages.
 final class WatchCall implements WatchStream {
-    private static final String CALL = "the watch";
+    private static final String CALL = "watch";
 
-    /// Beyond this many bytes in the queue nothing more is asked for. One message may exceed it.
+    /// No more messages are requested above this queue size. A single message may exceed it.
     private static final int QUEUED_BYTES_MAX = 4 * 1024 * 1024;
 
     private static final Duration LINGER = Duration.ofMillis(10);
 
-    /// Without it a member that lost its leader keeps a watch open and silent
+    /// Without this header, a member that has lost its leader keeps the watch open but silent
     /// (`api/v3rpc/rpctypes/metadatafields.go`).
     private static final Metadata.Key<String> REQUIRE_LEADER =
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
@@ -43,28 +44,28 @@ final class WatchCall implements WatchStream {
     private final Condition changed = lock.newCondition();
     private final ArrayDeque<WatchResponseDecoder> queue = new ArrayDeque<>();
     private long queuedBytes;
-    private boolean asked;
+    private boolean requested;
     private @Nullable Status ended;
-    private Duration patience = Duration.ZERO;
+    private Duration openTimeout = Duration.ZERO;
 
     WatchCall(Endpoint endpoint, Channel channel) {
         this.endpoint = endpoint;
-        // The listener only queues, so it may run on the connection's own thread.
+        // The listener only queues messages, so it can run on the connection's thread.
         this.call =
                 channel.newCall(
                         WatchResponseDecoder.METHOD,
                         CallOptions.DEFAULT.withExecutor(Runnable::run));
     }
 
-    /// Sends the request and waits until the watch stands.
+    /// Sends the request and waits until etcd confirms the watch.
     void open(long startRevision, Duration deadline) throws EtcdException, InterruptedException {
         var headers = new Metadata();
         headers.put(REQUIRE_LEADER, "true");
-        patience = deadline;
+        openTimeout = deadline;
         call.start(new Listener(), headers);
         lock.lock();
         try {
-            askForMore();
+            requestMore();
         } finally {
             lock.unlock();
         }
@@ -86,7 +87,7 @@ final class WatchCall implements WatchStream {
         if (!created.get().created()) {
             throw new EtcdException(
                     EtcdException.Kind.OTHER,
-                    "%s: the watch did not begin with its confirmation".formatted(endpoint));
+                    "%s: the first watch response did not confirm the watch".formatted(endpoint));
         }
         if (created.get().message() instanceof Message.Cancelled) {
             lock.lock();
@@ -114,11 +115,11 @@ final class WatchCall implements WatchStream {
                 }
                 linger();
             }
-            var answer = queue.poll();
-            if (answer != null) {
-                queuedBytes -= answer.bytes();
-                askForMore();
-                return Optional.of(answer);
+            var response = queue.poll();
+            if (response != null) {
+                queuedBytes -= response.bytes();
+                requestMore();
+                return Optional.of(response);
             }
             if (ended != null) {
                 throw failed(ended);
@@ -129,7 +130,8 @@ final class WatchCall implements WatchStream {
         }
     }
 
-    /// Waits for what else comes, since to wake for each small message costs more than to read it.
+    /// Waits briefly for more messages, because waking up for each small message costs more than
+    /// reading it.
     private void linger() throws InterruptedException {
         var left = LINGER.toNanos();
         while (!queue.isEmpty() && queuedBytes < QUEUED_BYTES_MAX && ended == null && left > 0) {
@@ -137,34 +139,34 @@ final class WatchCall implements WatchStream {
         }
     }
 
-    private void askForMore() {
-        if (!asked && queuedBytes < QUEUED_BYTES_MAX && ended == null) {
-            asked = true;
+    private void requestMore() {
+        if (!requested && queuedBytes < QUEUED_BYTES_MAX && ended == null) {
+            requested = true;
             call.request(1);
         }
     }
 
     private EtcdException failed(Status status) {
         return GrpcFailures.of(
-                endpoint.toString(), CALL, patience, status, status.asRuntimeException());
+                endpoint.toString(), CALL, openTimeout, status, status.asRuntimeException());
     }
 
     @Override
     public void close() {
-        // Without effect on a call that has ended; else etcd must not go on sending.
-        call.cancel("the watch is no longer wanted", null);
+        // Stops etcd from sending more. Has no effect on a finished call.
+        call.cancel("watch canceled by the client", null);
     }
 
     private final class Listener extends ClientCall.Listener<WatchResponseDecoder> {
         @Override
-        public void onMessage(WatchResponseDecoder answer) {
+        public void onMessage(WatchResponseDecoder response) {
             lock.lock();
             try {
-                asked = false;
+                requested = false;
                 var first = queue.isEmpty();
-                queue.add(answer);
-                queuedBytes += answer.bytes();
-                askForMore();
+                queue.add(response);
+                queuedBytes += response.bytes();
+                requestMore();
                 if (first || queuedBytes >= QUEUED_BYTES_MAX) {
                     changed.signal();
                 }
@@ -179,7 +181,7 @@ final class WatchCall implements WatchStream {
             try {
                 ended =
                         status.isOk()
-                                ? Status.UNAVAILABLE.withDescription("the member ended the watch")
+                                ? Status.UNAVAILABLE.withDescription("the member closed the watch")
                                 : status;
                 changed.signal();
             } finally {

@@ -25,13 +25,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// What a watch sent, decoded by hand: a `KeyValue` is kept as etcd encoded it, instead of being
-/// taken apart and put together again, which would be most of the work with an event.
+/// A watch response, decoded by hand so that each `KeyValue` stays in etcd's encoding. Parsing and
+/// re-encoding it would be most of the cost of an event.
 ///
-/// @param created whether it confirms that the watch stands
-/// @param bytes that it took on the wire
+/// @param created whether the response confirms the watch
+/// @param bytes the size on the wire
 record WatchResponseDecoder(boolean created, Message message, int bytes) {
-    /// The watch with this decoder.
+    /// The Watch method, using this decoder.
     static final MethodDescriptor<WatchRequest, WatchResponseDecoder> METHOD =
             WatchGrpc.getWatchMethod().toBuilder(
                             WatchGrpc.getWatchMethod().getRequestMarshaller(), new Decoder())
@@ -56,7 +56,7 @@ record WatchResponseDecoder(boolean created, Message message, int bytes) {
         return field << 3 | wireType;
     }
 
-    /// @throws InvalidProtocolBufferException when it is no `WatchResponse`
+    /// @throws InvalidProtocolBufferException if the bytes are not a `WatchResponse`
     static WatchResponseDecoder decode(byte[] bytes) throws IOException {
         var in = CodedInputStream.newInstance(bytes);
         boolean created = false;
@@ -107,7 +107,7 @@ record WatchResponseDecoder(boolean created, Message message, int bytes) {
                 deletion = in.readEnum() == Event.EventType.DELETE_VALUE;
             } else if (tag == KV) {
                 if (change != null) {
-                    throw new InvalidProtocolBufferException("an event of two keys");
+                    throw new InvalidProtocolBufferException("event has two keys");
                 }
                 change = keyValue(in, bytes);
             } else {
@@ -116,7 +116,7 @@ record WatchResponseDecoder(boolean created, Message message, int bytes) {
         }
         in.popLimit(outside);
         if (change == null) {
-            throw new InvalidProtocolBufferException("an event without a key");
+            throw new InvalidProtocolBufferException("event has no key");
         }
         return new Change(deletion, change.revision(), change.lease(), change.keyValue());
     }
@@ -142,15 +142,15 @@ record WatchResponseDecoder(boolean created, Message message, int bytes) {
 
     private static void skip(CodedInputStream in, int tag) throws IOException {
         if (!in.skipField(tag)) {
-            throw new InvalidProtocolBufferException("the end of a group that did not begin");
+            throw new InvalidProtocolBufferException("unmatched end-group tag");
         }
     }
 
     private static final class Decoder
             implements MethodDescriptor.Marshaller<WatchResponseDecoder> {
         @Override
-        public InputStream stream(WatchResponseDecoder answer) {
-            throw new UnsupportedOperationException("answers are only read");
+        public InputStream stream(WatchResponseDecoder response) {
+            throw new UnsupportedOperationException("watch responses are never encoded");
         }
 
         @Override
@@ -159,7 +159,7 @@ record WatchResponseDecoder(boolean created, Message message, int bytes) {
                 return decode(bytes(in));
             } catch (IOException e) {
                 throw Status.INTERNAL
-                        .withDescription("the watch sent what is not an answer")
+                        .withDescription("invalid watch response")
                         .withCause(e)
                         .asRuntimeException();
             }
@@ -171,7 +171,7 @@ record WatchResponseDecoder(boolean created, Message message, int bytes) {
             }
             var bytes = new byte[in.available()];
             if (in.readNBytes(bytes, 0, bytes.length) < bytes.length) {
-                throw new EOFException("an answer that is shorter than announced");
+                throw new EOFException("truncated watch response");
             }
             return bytes;
         }

@@ -10,15 +10,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
-/// Looks at what etcd has written.
+/// Determines the state of an etcd data directory.
 final class DataDirInspector {
     private static final String LOG_SEGMENT_SUFFIX = ".wal";
 
     private DataDirInspector() {}
 
-    /// @param member the directory `member`. etcd fills `wal.tmp` first and renames it, so a `wal`
-    ///   is whole or not there (server/storage/wal/wal.go, `Create`); what counts as its log is
-    ///   what the start guard counts, too. A dead disk does not even say what is there.
+    /// Applies the same test for a WAL as the start guard. etcd writes `wal.tmp` and then renames
+    /// it, so `wal` is either complete or absent (server/storage/wal/wal.go, `Create`). On a failed
+    /// disk, even the existence of a file may be unknown.
+    ///
+    /// @param member the `member` directory
     static HostFacts.Data of(Path member) {
         if (Files.notExists(member, NOFOLLOW_LINKS)) {
             return absent(member);
@@ -41,7 +43,7 @@ final class DataDirInspector {
         }
     }
 
-    /// Not to be seen is not the same as not to be there.
+    /// Distinguishes a missing directory from an inaccessible one.
     private static HostFacts.Data absent(Path member) {
         var dataDir = member.toAbsolutePath().getParent();
         if (dataDir == null || !Files.exists(dataDir, NOFOLLOW_LINKS)) {

@@ -12,33 +12,32 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// Puts data that a restore has prepared where a member will find it.
+/// Installs restored data in a member's data directory.
 final class DataInstaller {
-    /// A copy from another file system, until it is whole.
+    /// The temporary name of a copy from another file system.
     private static final String PARTIAL = "member.partial";
 
     private DataInstaller() {}
 
-    /// Moves a directory to be `member` in a data directory that has none, all or nothing. The
-    /// source is gone afterwards if it was on the same file system, else it stays.
+    /// Atomically installs a directory as `member` in a data directory that has none. The source is
+    /// moved if it is on the same file system, and copied otherwise.
     static void place(MemberPaths paths, Path prepared) throws IOException {
-        try (var _ = DirectoryLock.take(paths, "place restored data")) {
+        try (var _ = DirectoryLock.take(paths, "install restored data")) {
             var occupied = Files.exists(paths.member(), NOFOLLOW_LINKS);
             if (occupied && !Files.exists(prepared)) {
-                return; // An earlier call has moved it.
+                return; // An earlier call already moved it.
             }
             if (occupied) {
                 throw new OperatorException(
                         Failure.REFUSED,
                         ErrorCode.DATA_PRESENT,
-                        "cannot place restored data: %s exists".formatted(paths.member()),
-                        "nothing was moved",
-                        "see what it is with `quorate member list -c NAME`; a member's data is set"
-                            + " aside when it is replaced, a cluster's by `quorate cluster destroy"
-                            + " NAME`");
+                        "cannot install restored data: %s already exists".formatted(paths.member()),
+                        "Nothing was moved.",
+                        "quorate member list -c NAME  # find the owner of the data; replacing the"
+                                + " member or destroying its cluster quarantines it");
             }
             if (DataDirInspector.of(prepared) != HostFacts.Data.PRESENT) {
-                throw new IllegalArgumentException(prepared + " holds no log of etcd");
+                throw new IllegalArgumentException(prepared + " contains no etcd WAL");
             }
             createDataDirectory(paths);
             if (Files.getFileStore(prepared).equals(Files.getFileStore(paths.dataDir()))) {
@@ -59,7 +58,7 @@ final class DataInstaller {
     private static void copy(Path prepared, MemberPaths paths) throws IOException {
         var partial = paths.dataDir().resolve(PARTIAL);
         if (Files.exists(partial, NOFOLLOW_LINKS)) {
-            // An interrupted copy of something that still exists in whole.
+            // Left by an interrupted copy. The source is still complete.
             DurableFiles.deleteTree(partial);
         }
         FileTree.copyDurably(prepared, partial);

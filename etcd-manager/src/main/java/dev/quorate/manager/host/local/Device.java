@@ -5,34 +5,34 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// What a directory lies on: a mounted volume has a number of its own.
+/// The device that stores a directory. Each mounted volume has its own number.
 ///
-/// A reboot may give a volume another number. That is why a number that differs proves nothing by
-/// itself, and matters only where data is missing.
+/// The number can change after a reboot, so a different number matters only if data is also
+/// missing.
 ///
-/// @param number as `stat` tells it
+/// @param number the device number from `stat`
 record Device(long number) {
-    /// The device of a directory; of the nearest one above it that exists when it does not.
+    /// Returns the device of a directory, or of its nearest existing ancestor.
     static Device of(Path directory) throws IOException {
         for (var path = directory; path != null; path = path.getParent()) {
             if (Files.exists(path)) {
                 return new Device((long) Files.getAttribute(path, "unix:dev"));
             }
         }
-        throw new IOException("nothing of " + directory + " exists");
+        throw new IOException("no ancestor of " + directory + " exists");
     }
 
-    /// Whether ext4 writes nothing to it any more since it has met an error. From Linux 6.12 on
-    /// only the table of mounts tells: whoever asks whether they may write is told that they may.
+    /// Returns whether ext4 has made the device read-only after an error. Since Linux 6.12 only the
+    /// mount table shows this; permission checks still report it as writable.
     ///
-    /// @param mounts as in `/proc/self/mountinfo`
+    /// @param mounts a file in the format of `/proc/self/mountinfo`
     boolean givenUp(Path mounts) throws IOException {
         var self = " %s ".formatted(this);
         return Files.readAllLines(mounts, StandardCharsets.ISO_8859_1).stream()
                 .anyMatch(line -> line.contains(self) && line.contains("emergency_ro"));
     }
 
-    /// Major and minor number, as `lsblk` and `findmnt -o MAJ:MIN` show them (glibc's
+    /// Returns the major and minor number, as shown by `lsblk` and `findmnt -o MAJ:MIN` (glibc's
     /// `gnu_dev_major`).
     @Override
     public String toString() {

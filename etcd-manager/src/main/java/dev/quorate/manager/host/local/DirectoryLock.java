@@ -11,15 +11,16 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.util.List;
 
-/// The lock that a member's etcd holds for life, taken by the manager while it moves data: the
-/// start guard may have looked at the directory already, and must not start etcd on what is left.
+/// The lock on a data directory. A member's etcd holds it while running. The manager takes it while
+/// moving data, so that a start guard that has already checked the directory cannot start etcd on
+/// the remainder.
 ///
-/// Java's file locks are of another kind (`fcntl`) than those a shell can take and etcd can inherit
-/// (`flock`), so `flock` holds it for us until its input ends, which is when this object is closed
-/// or the manager dies.
+/// Java uses `fcntl` locks, but a shell can take and pass on only `flock` locks. A `flock` process
+/// therefore holds the lock until its input ends, which happens when this object is closed or the
+/// manager dies.
 final class DirectoryLock implements AutoCloseable {
-    /// An etcd that was just killed lets go of its lock last, after it has given back its memory.
-    private static final String PATIENCE_SECONDS = "2";
+    /// A killed etcd releases the lock last, after it has freed its memory.
+    private static final String WAIT_SECONDS = "2";
 
     private final Process holder;
 
@@ -27,16 +28,16 @@ final class DirectoryLock implements AutoCloseable {
         this.holder = holder;
     }
 
-    /// @throws OperatorException when the member runs, is being started, or is moved by another
-    static DirectoryLock take(MemberPaths paths, String intention) throws IOException {
+    /// @throws OperatorException if the member is running or starting, or another process is moving
+    ///   its data
+    static DirectoryLock take(MemberPaths paths, String action) throws IOException {
         Files.createDirectories(paths.parent());
         try {
             Files.createFile(paths.lock(), DurableFiles.OWNER_FILE);
         } catch (FileAlreadyExistsException _) {
-            // It stays for ever: removing a lock file lets two hold it.
+            // The lock file is never deleted, because that would allow two holders.
         }
-        var command =
-                List.of("flock", "-w", PATIENCE_SECONDS, "-x", paths.lock().toString(), "cat");
+        var command = List.of("flock", "-w", WAIT_SECONDS, "-x", paths.lock().toString(), "cat");
         var holder = new ProcessBuilder(command).redirectError(Redirect.DISCARD).start();
         var lock = new DirectoryLock(holder);
         if (lock.isHeld()) {
@@ -46,15 +47,16 @@ final class DirectoryLock implements AutoCloseable {
         throw new OperatorException(
                 Failure.REFUSED,
                 ErrorCode.DATA_IN_USE,
-                "cannot %s: a process works on %s".formatted(intention, paths.dataDir()),
-                "nothing was moved",
-                "%s; who holds it: fuser -v '%s'"
+                "cannot %s: %s is in use by another process".formatted(action, paths.dataDir()),
+                "Nothing was moved.",
+                "%s\nfuser -v '%s'  # shows the process that holds the lock"
                         .formatted(
-                                IdentityFile.toStop(paths).orElse("let it end, or end it"),
+                                IdentityFile.toStop(paths)
+                                        .orElse("wait for the process to exit, or stop it"),
                                 paths.lock()));
     }
 
-    /// `cat` gives back what it is given, and it runs only under the lock.
+    /// `cat` runs only once the lock is held, so an echo confirms the lock.
     private boolean isHeld() throws IOException {
         try {
             holder.getOutputStream().write('\n');
@@ -70,9 +72,9 @@ final class DirectoryLock implements AutoCloseable {
         try (var _ = holder.getInputStream()) {
             holder.getOutputStream().close();
         } catch (IOException _) {
-            // The holder had ended already, and its lock with it.
+            // The holder has already exited and released the lock.
         }
-        // Only when it has ended is the lock free for a start; that cannot be interrupted half-way.
+        // The lock is free only after the holder exits, so wait uninterruptibly.
         holder.onExit().join();
     }
 }

@@ -2,15 +2,16 @@ package dev.quorate.manager.host.local;
 
 import java.nio.file.Path;
 
-/// How much a member and its manager can still write.
+/// Reports the free disk space available to a member and its manager.
 final class DiskSpace {
     private static final boolean ROOT = "root".equals(System.getProperty("user.name"));
 
     private DiskSpace() {}
 
-    /// In bytes. Some file systems keep a twentieth for root, which has that, too.
+    /// Returns the free bytes. For root, this includes the reserved blocks (5% on some file
+    /// systems).
     ///
-    /// @param existing a file or directory
+    /// @param existing an existing file or directory
     static long free(Path existing) {
         var file = existing.toFile();
         return ROOT ? file.getFreeSpace() : file.getUsableSpace();

@@ -6,16 +6,16 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/// The processes of etcd and its tools on data in a directory or below it, whoever started them:
-/// what a run that was killed has left at work.
+/// Finds and kills the etcd, etcdctl and etcdutl processes that use data under a directory, such as
+/// those left behind by a killed run.
 public record EtcdProcesses(Path directory) {
     public EtcdProcesses {
         directory = directory.toAbsolutePath().normalize();
     }
 
-    /// Kills them.
+    /// Kills the processes.
     ///
-    /// @return whether all were gone by the deadline
+    /// @return whether all of them exited before the deadline
     public boolean end(Duration deadline) throws IOException, InterruptedException {
         var processes = new ProcessTable();
         return Await.until(
@@ -27,7 +27,8 @@ public record EtcdProcesses(Path directory) {
                 });
     }
 
-    /// The handle is taken before the process is looked at again: see [LocalHost].
+    /// Takes the handle before checking the process again, to guard against PID reuse; see
+    /// [LocalHost].
     private static void kill(ProcessTable.Entry seen, ProcessTable processes) {
         ProcessHandle.of(seen.pid())
                 .filter(_ -> !processes.hasEnded(seen))

@@ -8,11 +8,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// Reads from the log of an etcd that ended why it did: 3.4 in both its formats, to 3.7.
+/// Determines from its log why etcd exited. Supports 3.4 (both log formats) to 3.7.
 ///
-/// The log outlives starts, so only what follows the start guard's last word counts. What a running
-/// etcd complains about is no cause of its end; therefore most rules look only at lines after which
-/// etcd exits.
+/// The log spans restarts, so only the lines after the start guard's last message count. Errors
+/// that etcd logs while it keeps running are not causes, so most rules match only fatal lines.
 public final class FailureClassifier {
     private static final int EVIDENCE_LENGTH_MAX = 400;
     private static final String STACK_TRACE = ",\"stacktrace\":";
@@ -20,10 +19,9 @@ public final class FailureClassifier {
     private static final String STARTING = MemberLog.GUARD + "starting ";
     private static final String REFUSED = MemberLog.GUARD + "refused: ";
 
-    /// How a line begins: with zap's or capnslog's level, or with what the Go runtime prints when
-    /// it gives up.
     private static final Pattern TIME = Pattern.compile("\"ts\":\"[^\"]*\",");
 
+    /// Matches the start of a line: a zap or capnslog level, or a Go runtime crash.
     private static final Pattern FATAL =
             Pattern.compile(
                     "\\{\"level\":\"(?:fatal|panic|dpanic)\"|\\d{4}-\\d\\d-\\d\\d \\S+ C \\|"
@@ -32,32 +30,30 @@ public final class FailureClassifier {
     private static final Pattern ERROR =
             Pattern.compile("\\{\"level\":\"error\"|\\d{4}-\\d\\d-\\d\\d \\S+ E \\| ");
 
-    /// Which lines a rule looks at.
+    /// The log lines that a rule applies to.
     private enum Scope {
         ANY,
         SEVERE,
         FATAL
     }
 
-    /// The first that applies to any line decides: specific causes before those that follow from
-    /// them.
+    /// The first rule that matches any line wins, so root causes come before their consequences.
     ///
-    /// Those for any line go through all of them at each look at a member that has ended. They
-    /// begin with one text, or at the beginning of the line: alternatives that may stand anywhere
-    /// are tried at every character.
+    /// Rules with scope `ANY` scan all lines on each inspection of an exited member. For speed they
+    /// start with a literal or an anchor; an unanchored alternation is tried at every character.
     private static final List<Rule> RULES =
             List.of(
                     rule(
                             Cause.REMOVED,
                             Scope.ANY,
                             "the member has been permanently removed from the cluster"),
-                    // A member that has applied its own removal panics, before it gets to say so,
-                    // when it is asked for its status (IsLocalMemberLearner).
+                    // A member that has applied its own removal panics on a status request
+                    // (IsLocalMemberLearner) before it can log the message above.
                     rule(
                             Cause.REMOVED,
                             Scope.ANY,
-                            "\"removed member\".*\"local-member-id\":\"(\\w+)\""
-                                    + ",\"removed-remote-peer-id\":\"\\1\""),
+                            "\"removed"
+                                + " member\".*\"local-member-id\":\"(\\w+)\",\"removed-remote-peer-id\":\"\\1\""),
                     rule(
                             Cause.DISK_FULL,
                             Scope.SEVERE,
@@ -67,33 +63,34 @@ public final class FailureClassifier {
                             Cause.PERMISSION,
                             Scope.FATAL,
                             "permission denied|operation not permitted|read-only file system"
-                                    // 3.4 leaves out the reason (etcdmain/etcd.go,
-                                    // identifyDataDirOrDie)
+                                    // 3.4 omits the reason (etcdmain/etcd.go, identifyDataDirOrDie)
                                     + "|error listing data dir"),
                     rule(
                             Cause.CORRUPT,
                             Scope.FATAL,
                             "crc mismatch"
-                                    // protobuf-go writes a no-break space now and then, on purpose
-                                    + "|proto:[ \\u00a0](?:illegal|cannot parse|wrong|unexpected)"
-                                    + "|max entry size limit exceeded|unexpected EOF"
-                                    + "|invalid database|checksum error|file size too small"
-                                    + "|no available snapshot|failed to find database snapshot file"
-                                    + "|failed to recover v3 backend from snapshot"
-                                    // raft, log_unstable: the log ends before what was acknowledged
+                                    // protobuf-go deliberately uses a no-break space in some builds
+                                    + "|proto:[ \\u00a0](?:illegal|cannot"
+                                    + " parse|wrong|unexpected)|max entry size limit"
+                                    + " exceeded|unexpected EOF|invalid database|checksum"
+                                    + " error|file size too small|no available snapshot|failed to"
+                                    + " find database snapshot file|failed to recover v3 backend"
+                                    + " from snapshot"
+                                    // raft, log_unstable: acknowledged entries are missing from the
+                                    // log
                                     + "|[Ww]as the raft log corrupted, truncated, or lost"
-                                    // bbolt maps its file: pages are missing
+                                    // bbolt memory-maps its file, so missing pages cause a fault
                                     + "|^unexpected fault address|^fatal error: fault"),
                     rule(
                             Cause.TLS_FILES,
                             Scope.FATAL,
-                            "tls: |x509: |asn1: |\\bPEM\\b|KeyFile and CertFile"
-                                    + "|\\.(?:crt|key|pem): no such file or directory"),
+                            "tls: |x509: |asn1: |\\bPEM\\b|KeyFile and CertFile|\\.(?:crt|key|pem):"
+                                    + " no such file or directory"),
                     rule(
                             Cause.CONFIG,
                             Scope.ANY,
-                            "^(?:flag provided but not defined|invalid (?:boolean )?value "
-                                    + "|bad flag syntax|flag needs an argument)"),
+                            "^(?:flag provided but not defined|invalid (?:boolean )?value |bad flag"
+                                    + " syntax|flag needs an argument)"),
                     rule(Cause.CONFIG, Scope.ANY, "error verifying flags"),
                     rule(Cause.CONFIG, Scope.ANY, "failed to verify flags"),
                     rule(Cause.CONFIG, Scope.ANY, "couldn't find local name"),
@@ -101,15 +98,15 @@ public final class FailureClassifier {
                     rule(
                             Cause.CLUSTER_MISMATCH,
                             Scope.FATAL,
-                            "has already been bootstrapped|error validating peerURLs"
-                                    + "|member count is unequal|unmatched member"),
+                            "has already been bootstrapped|error validating peerURLs|member count"
+                                    + " is unequal|unmatched member"),
                     rule(
                             Cause.PEERS_UNREACHABLE,
                             Scope.FATAL,
                             "could not retrieve cluster information from the given URLs"));
 
-    /// etcd cuts its log at the first record that it cannot read, and goes on (wal/repair.go,
-    /// Repair); when it dies before it has served again, it is from what is missing.
+    /// etcd truncates its WAL at the first unreadable record and continues (wal/repair.go, Repair).
+    /// If it then exits before serving clients, the missing records are the cause.
     private static final Rule REPAIRED =
             rule(Cause.CORRUPT, Scope.ANY, "\"repaired WAL\"|wal: repaired ");
 
@@ -119,8 +116,8 @@ public final class FailureClassifier {
 
     private FailureClassifier() {}
 
-    /// @param log the last lines of the member's log, oldest first; some hundred, since what etcd
-    ///   prints after the reason (its usage, stack traces) is long
+    /// @param log the last lines of the member's log, oldest first. Pass several hundred, because
+    ///   etcd prints long usage texts and stack traces after the cause
     public static MemberFailure classify(List<String> log) {
         var lines = sinceLastStart(log);
         if (!lines.isEmpty() && lines.getFirst().startsWith(REFUSED)) {
@@ -164,7 +161,7 @@ public final class FailureClassifier {
     private static String evidence(String line) {
         var stack = line.indexOf(STACK_TRACE);
         var whole = stack < 0 ? line : line.substring(0, stack) + "}";
-        // What is the same each time must read the same.
+        // Remove the timestamp, so that a repeated failure yields the same text.
         var text = TIME.matcher(whole).replaceFirst("");
         return text.length() <= EVIDENCE_LENGTH_MAX
                 ? text

@@ -11,11 +11,11 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 
-/// Whole directories. No symbolic link is ever followed.
+/// Measures and copies directory trees without following symbolic links.
 final class FileTree {
     private FileTree() {}
 
-    /// The size of all its files.
+    /// Returns the total size of the regular files.
     static long bytes(Path directory) throws IOException {
         var total = new long[1];
         walk(
@@ -24,7 +24,7 @@ final class FileTree {
         return total[0];
     }
 
-    /// Copies a directory to a new one and makes the copy durable, contents before names.
+    /// Copies a directory to a new location and syncs the copy, contents before names.
     static void copyDurably(Path from, Path to) throws IOException {
         walk(
                 from,

@@ -8,104 +8,103 @@ import dev.quorate.manager.host.Host.LaunchSpec;
 import java.util.Arrays;
 import java.util.Optional;
 
-/// Why the start guard did not start a member; the names are its codes, the numbers its exit codes.
+/// The reasons for which the start guard refuses to start a member, with the script's exit codes.
 enum GuardRefusal {
-    ALREADY_RUNNING(71, Failure.REFUSED),
-    DIGEST_MISMATCH(72, Failure.REFUSED),
-    RECORD_MISSING(73, Failure.REFUSED),
-    RECORD_MISMATCH(74, Failure.REFUSED),
-    RECORD_UNREADABLE(75, Failure.REFUSED),
-    DATA_LOST(76, Failure.REFUSED),
-    DATA_PRESENT(77, Failure.REFUSED),
-    HOST_NOT_WRITABLE(78, Failure.HOST_ACCESS),
-    BINARY_UNUSABLE(79, Failure.HOST_ACCESS),
-    TOOL_MISSING(80, Failure.HOST_ACCESS),
-    DATA_NOT_PLACED(81, Failure.REFUSED);
+    ALREADY_RUNNING(71, Failure.REFUSED, ErrorCode.ALREADY_RUNNING),
+    DIGEST_MISMATCH(72, Failure.REFUSED, ErrorCode.DIGEST_MISMATCH),
+    RECORD_MISSING(73, Failure.REFUSED, ErrorCode.RECORD_MISSING),
+    RECORD_MISMATCH(74, Failure.REFUSED, ErrorCode.RECORD_MISMATCH),
+    RECORD_UNREADABLE(75, Failure.REFUSED, ErrorCode.RECORD_UNREADABLE),
+    DATA_LOST(76, Failure.REFUSED, ErrorCode.DATA_LOST),
+    DATA_PRESENT(77, Failure.REFUSED, ErrorCode.DATA_PRESENT),
+    HOST_NOT_WRITABLE(78, Failure.HOST_ACCESS, ErrorCode.HOST_NOT_WRITABLE),
+    BINARY_UNUSABLE(79, Failure.HOST_ACCESS, ErrorCode.BINARY_UNUSABLE),
+    TOOL_MISSING(80, Failure.HOST_ACCESS, ErrorCode.TOOL_MISSING),
+    DATA_NOT_PLACED(81, Failure.REFUSED, ErrorCode.DATA_NOT_PLACED);
 
     private final int exitCode;
     private final Failure failure;
+    private final ErrorCode code;
 
-    GuardRefusal(int exitCode, Failure failure) {
+    GuardRefusal(int exitCode, Failure failure, ErrorCode code) {
         this.exitCode = exitCode;
         this.failure = failure;
+        this.code = code;
     }
 
     static Optional<GuardRefusal> of(int exitCode) {
         return Arrays.stream(values()).filter(value -> value.exitCode == exitCode).findFirst();
     }
 
-    /// @param detail the guard's own words
-    OperatorException toException(LaunchSpec order, MemberPaths paths, String detail) {
+    /// @param detail the guard's message
+    OperatorException toException(LaunchSpec launch, MemberPaths paths, String detail) {
         return new OperatorException(
                 failure,
-                ErrorCode.valueOf(name()),
-                problem(order, paths) + " (" + detail + ")",
-                "etcd was not started; data and record are as they were",
-                remedy(order, paths));
+                code,
+                problem(launch, paths) + " (" + detail + ")",
+                "etcd was not started. The data and the identity record were not changed.",
+                remedy(launch, paths));
     }
 
-    private String problem(LaunchSpec order, MemberPaths paths) {
-        var member = order.identity().member();
+    private String problem(LaunchSpec launch, MemberPaths paths) {
+        var member = launch.identity().member();
         var dataDir = paths.dataDir();
         return switch (this) {
             case ALREADY_RUNNING ->
-                    "%s cannot start: another process works on %s".formatted(member, dataDir);
+                    "cannot start %s: %s is in use by another process".formatted(member, dataDir);
             case DIGEST_MISMATCH ->
-                    "%s cannot start: %s is not the binary that was pinned"
-                            .formatted(member, order.binary());
+                    "cannot start %s: %s does not match its pinned SHA-256"
+                            .formatted(member, launch.binary());
             case RECORD_MISSING ->
-                    "%s cannot start: %s has no identity record beside it"
+                    "cannot start %s: the identity record for %s is missing"
                             .formatted(member, dataDir);
             case RECORD_MISMATCH ->
-                    "%s cannot start: the identity record beside %s is that of another"
+                    "cannot start %s: the identity record for %s belongs to a different member, cluster or manager"
                             .formatted(member, dataDir);
             case RECORD_UNREADABLE ->
-                    "%s cannot start: the identity record beside %s cannot be understood"
+                    "cannot start %s: the identity record for %s is unreadable"
                             .formatted(member, dataDir);
             case DATA_LOST ->
-                    "the data of %s is gone from %s; its id must not run again"
+                    "cannot start %s: its data is missing from %s, and a member ID must never restart without its data"
                             .formatted(member, dataDir);
             case DATA_PRESENT ->
-                    "%s was to start on an empty directory, but %s holds data"
+                    "cannot start %s as a new member: %s already contains data"
                             .formatted(member, dataDir);
             case DATA_NOT_PLACED ->
-                    "%s was to start on restored data, but %s holds none"
-                            .formatted(member, dataDir);
+                    "cannot start %s: %s contains no restored data".formatted(member, dataDir);
             case HOST_NOT_WRITABLE ->
-                    "%s cannot start: nothing can be written beside %s".formatted(member, dataDir);
+                    "cannot start %s: cannot write next to %s".formatted(member, dataDir);
             case BINARY_UNUSABLE ->
-                    "%s cannot start: %s does not run on this host"
-                            .formatted(member, order.binary());
-            case TOOL_MISSING -> "%s cannot start: this host lacks a tool".formatted(member);
+                    "cannot start %s: %s cannot be executed on this host"
+                            .formatted(member, launch.binary());
+            case TOOL_MISSING ->
+                    "cannot start %s: a required program is missing on this host".formatted(member);
         };
     }
 
-    private String remedy(LaunchSpec order, MemberPaths paths) {
-        var cluster = order.identity().cluster();
-        var member = order.identity().member();
+    private String remedy(LaunchSpec launch, MemberPaths paths) {
+        var cluster = launch.identity().cluster();
+        var member = launch.identity().member();
         return switch (this) {
             case ALREADY_RUNNING ->
-                    "see who holds it with `fuser -v '%s'`, then `quorate member start %s -c %s`"
+                    "fuser -v '%s'  # find the process and stop it\nquorate member start %s -c %s"
                             .formatted(paths.lock(), member, cluster);
             case DIGEST_MISMATCH, BINARY_UNUSABLE ->
-                    "look at `quorate etcd list`, then install that version again with"
-                            + " `quorate etcd install VERSION`";
+                    "quorate etcd list\n"
+                            + "quorate etcd install VERSION  # reinstall the affected version";
             case RECORD_MISSING, RECORD_MISMATCH, RECORD_UNREADABLE ->
-                    ("if the volume is missing or another's, mount the right one; else compare %s"
-                                    + " with `quorate member list -c %s`, or give the member a new"
-                                    + " id: `quorate member replace %s -c %s`")
-                            .formatted(paths.identityRecord(), cluster, member, cluster);
+                    "check that the correct volume is mounted\nquorate member list -c %2$s  # compare with %1$s\nquorate member replace %3$s -c %2$s  # if the record cannot be recovered"
+                            .formatted(paths.identityRecord(), cluster, member);
             case DATA_LOST ->
-                    ("mount the volume if it is only missing; else"
-                                    + " `quorate member replace %s -c %s`")
+                    "if the volume is not mounted, mount it\nquorate member replace %s -c %s  # if the data is lost"
                             .formatted(member, cluster);
             case DATA_PRESENT ->
-                    "see what it is: `quorate member quarantine list -c %s`, `quorate member list -c %s`"
+                    "quorate member list -c %s  # find the owner of the data\nquorate member quarantine list -c %s"
                             .formatted(cluster, cluster);
             case DATA_NOT_PLACED ->
-                    "run the restore that was to place it again: `quorate ops list` shows it";
+                    "quorate ops list  # find the interrupted restore and run it again";
             case HOST_NOT_WRITABLE ->
-                    "check space and rights: `df -h '%s'`, `ls -ld '%s'`; then `quorate doctor`"
+                    "df -h '%s'  # check free space\nls -ld '%s'  # check permissions\nquorate doctor"
                             .formatted(paths.parent(), paths.parent());
             case TOOL_MISSING ->
                     "install util-linux (setsid, flock) and coreutils (sha256sum, sync)";

@@ -14,7 +14,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// Where a member's identity record is kept.
+/// Reads and writes the file that contains a member's identity record.
 public final class IdentityFile {
     private IdentityFile() {}
 
@@ -23,40 +23,44 @@ public final class IdentityFile {
             return new MemberRecord.Absent();
         }
         if (!Files.isRegularFile(file)) {
-            return new MemberRecord.Damaged("it is not a file");
+            return new MemberRecord.Damaged("not a regular file");
         }
         return IdentityFormat.read(Files.readAllBytes(file));
     }
 
-    /// Writes a permit, if there is still nothing that a start on nothing could harm. The call of a
-    /// manager that was held up may come when another has long had its member join here: over its
-    /// record the permit would keep that member from ever starting again.
+    /// Writes a permit, unless a first start here could harm an existing member. A delayed manager
+    /// may make this call long after another manager's member has joined from here. Overwriting
+    /// that member's record would prevent it from ever starting again.
     ///
-    /// @throws OperatorException when a member works here, has data here or has joined from here
+    /// @throws OperatorException if a member is running here, has data here or has joined from here
     static void permit(MemberPaths paths, IdentityRecord identity) throws IOException {
-        try (var _ = DirectoryLock.take(paths, "permit " + identity.member())) {
+        try (var _ = DirectoryLock.take(paths, "allow the first start of " + identity.member())) {
             var file = paths.identityRecord();
             if (Files.exists(paths.member(), LinkOption.NOFOLLOW_LINKS)) {
-                throw occupied(file, identity, "cannot be a permit: there is data beside it");
+                throw occupied(file, identity, "the data directory already contains data");
             }
-            if (read(file) instanceof MemberRecord.Present(var there)
-                    && there.state() == IdentityRecord.State.JOINED) {
+            if (read(file) instanceof MemberRecord.Present(var existing)
+                    && existing.state() == IdentityRecord.State.JOINED) {
                 throw occupied(
                         file,
                         identity,
-                        "cannot be a permit: it says that %s has joined".formatted(there.member()));
+                        "%s has already joined the cluster from this directory"
+                                .formatted(existing.member()));
             }
             write(file, identity);
         }
     }
 
-    /// Writes down that a member has joined, unless the place is another's by now.
+    /// Records that a member has joined, unless the directory now belongs to another member.
     ///
-    /// @throws OperatorException when the record there is that of another member
+    /// @throws OperatorException if the existing record belongs to another member
     static void latch(Path file, IdentityRecord identity) throws IOException {
-        if (read(file) instanceof MemberRecord.Present(var there)
-                && !there.member().equals(identity.member())) {
-            throw occupied(file, identity, "is that of %s by now".formatted(there.member()));
+        if (read(file) instanceof MemberRecord.Present(var existing)
+                && !existing.member().equals(identity.member())) {
+            throw occupied(
+                    file,
+                    identity,
+                    "the existing record belongs to %s".formatted(existing.member()));
         }
         write(file, identity);
     }
@@ -67,21 +71,21 @@ public final class IdentityFile {
                 identity,
                 ErrorCode.HOST_OCCUPIED,
                 problem,
-                "see what is there: quorate cluster status -c " + identity.cluster());
+                "quorate cluster status -c " + identity.cluster());
     }
 
-    /// How a person stops the member of a data directory; empty when no record says whose it is.
+    /// Returns the command that stops the member of a data directory, or empty if no record
+    /// identifies the member.
     static Optional<String> toStop(MemberPaths paths) throws IOException {
         return read(paths.identityRecord()) instanceof MemberRecord.Present(var known)
                 ? Optional.of(
-                        "stop it first: quorate member stop %s -c %s"
-                                .formatted(known.member(), known.cluster()))
+                        "quorate member stop %s -c %s".formatted(known.member(), known.cluster()))
                 : Optional.empty();
     }
 
-    /// Replaces a record that can be understood, or none.
+    /// Writes a record, replacing an existing one only if it is readable.
     ///
-    /// @throws OperatorException when the record there is damaged or newer than this program
+    /// @throws OperatorException if the existing record is corrupt or has a newer format
     public static void write(Path file, IdentityRecord identity) throws IOException {
         switch (read(file)) {
             case MemberRecord.Absent() -> {}
@@ -91,17 +95,19 @@ public final class IdentityFile {
                             file,
                             identity,
                             ErrorCode.RECORD_UNREADABLE,
-                            "cannot be understood: " + problem,
-                            "repair it by hand, or give the member a new id:"
-                                    + " `quorate member replace %s -c %s`"
+                            "the existing record is corrupt: " + problem,
+                            "repair the file by hand, or replace the member:\n"
+                                    + "quorate member replace %s -c %s"
                                             .formatted(identity.member(), identity.cluster()));
             case MemberRecord.Newer(var format) ->
                     throw refused(
                             file,
                             identity,
                             ErrorCode.RECORD_NEWER,
-                            "was written by a newer Quorate, in format " + format,
-                            "use that Quorate, or a newer one; this is `quorate version`");
+                            "the existing record was written by a newer version of Quorate, in"
+                                    + " format "
+                                    + format,
+                            "upgrade Quorate\nquorate version  # shows the installed version");
         }
         Files.createDirectories(file.toAbsolutePath().getParent());
         DurableFiles.replace(file, IdentityFormat.write(identity));
@@ -112,8 +118,9 @@ public final class IdentityFile {
         return new OperatorException(
                 Failure.REFUSED,
                 code,
-                "the identity record %s of %s %s".formatted(file, identity.member(), problem),
-                "the record is as it was",
+                "cannot write the identity record %s for %s: %s"
+                        .formatted(file, identity.member(), problem),
+                "The record was not changed.",
                 remedy);
     }
 }

@@ -4,6 +4,7 @@ import dev.quorate.Await;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.IdentityRecord;
@@ -22,18 +23,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// This machine, as a host: members are processes of their own that outlive the manager.
+/// Implements [Host] for this machine. Members are separate processes that outlive the manager.
 public final class LocalHost implements Host {
-    private static final Duration GUARD_PATIENCE = Duration.ofSeconds(15);
-    private static final Duration KILL_PATIENCE = Duration.ofSeconds(10);
+    private static final Duration GUARD_TIMEOUT = Duration.ofSeconds(15);
+    private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
 
-    /// In its first moments a member has not yet written much of what others send it.
-    private static final Duration FIRST_MOMENTS = Duration.ofSeconds(10);
+    /// During this period a member has written little of what its peers send it.
+    private static final Duration STARTUP_PERIOD = Duration.ofSeconds(10);
 
     private static final Path MOUNTS = Path.of("/proc/self/mountinfo");
 
-    /// What is set aside gets a directory and a record of its own first.
-    private static final long RECORD_ROOM = 64 << 10;
+    /// The free space that quarantining needs for a directory and a copy of the record.
+    private static final long QUARANTINE_BYTES_MIN = 64 << 10;
 
     private static final int SHOWN_LINES = 20;
     private static final int CLASSIFIED_LINES = 1000;
@@ -41,22 +42,22 @@ public final class LocalHost implements Host {
 
     private final InstantSource time;
     private final ProcessTable processes = new ProcessTable();
-    private final WalIndexCache endedLogs = new WalIndexCache(WalReader::lastIndexIn);
+    private final WalIndexCache walIndexes = new WalIndexCache(WalReader::lastIndexIn);
     private final StartGuard guard;
-    private final Quarantine asides;
+    private final Quarantine quarantine;
 
-    /// @param home where the manager keeps its own files; the start guard is written there
-    public LocalHost(Path home, InstantSource time) {
+    /// @param stateDirectory the manager's state directory, where the start guard script is written
+    public LocalHost(Path stateDirectory, InstantSource time) {
         this.time = time;
-        this.guard = new StartGuard(home.resolve("guard"), processes);
-        this.asides = new Quarantine(time, processes, _ -> {});
+        this.guard = new StartGuard(stateDirectory.resolve("guard"), processes);
+        this.quarantine = new Quarantine(time, processes, _ -> {});
     }
 
     @Override
     public HostFacts inspect(HostSpec host) throws IOException {
         var paths = MemberPaths.of(host);
         var process = running(paths);
-        // What a running etcd complains about is not why it ended.
+        // Errors that a running etcd logs are not exit causes.
         var log =
                 process instanceof HostFacts.MemberProcess.None
                         ? new MemberLog(paths).tail(CLASSIFIED_LINES, CLASSIFIED_BYTES)
@@ -70,7 +71,7 @@ public final class LocalHost implements Host {
                 freeBytes(paths.dataDir()),
                 log.subList(Math.max(0, log.size() - SHOWN_LINES), log.size()),
                 FailureClassifier.classify(log),
-                data == HostFacts.Data.PRESENT && !runsForLong(process)
+                data == HostFacts.Data.PRESENT && !isPastStartup(process)
                         ? lastIndex(paths, process)
                         : OptionalLong.empty(),
                 data == HostFacts.Data.PRESENT ? writer(paths) : Optional.empty(),
@@ -82,12 +83,13 @@ public final class LocalHost implements Host {
                         && readOnly(paths));
     }
 
-    /// A log that cannot be read is no lost host: etcd tells what is wrong with it when it starts.
+    /// An unreadable WAL does not mean that the host is lost. etcd reports the problem when it
+    /// starts.
     private OptionalLong lastIndex(MemberPaths paths, HostFacts.MemberProcess process) {
         var wal = paths.member().resolve("wal");
         try {
             return process instanceof HostFacts.MemberProcess.None
-                    ? endedLogs.lastIndex(wal)
+                    ? walIndexes.lastIndex(wal)
                     : WalReader.lastIndex(wal);
         } catch (IOException unreadable) {
             return OptionalLong.empty();
@@ -110,24 +112,24 @@ public final class LocalHost implements Host {
                 deadline,
                 paths.dataDir(),
                 () -> {
-                    requireTold(paths.identityRecord());
+                    requireAccessible(paths.identityRecord());
                     return inspect(host);
                 });
     }
 
-    /// A dead disk does not even say whether there is a record: whoever decides about the member
-    /// must not take its place for an empty one.
-    private static void requireTold(Path record) throws IOException {
+    /// Fails if it is unknown whether the record exists, as on a failed disk. Callers must not
+    /// mistake that for an unused host.
+    private static void requireAccessible(Path record) throws IOException {
         try {
             var _ = Files.readAttributes(record, BasicFileAttributes.class);
         } catch (NoSuchFileException _) {
-            // That is an answer.
+            // The record is known to be absent.
         }
     }
 
-    private boolean runsForLong(HostFacts.MemberProcess process) {
+    private boolean isPastStartup(HostFacts.MemberProcess process) {
         return process instanceof HostFacts.MemberProcess.Running running
-                && running.startedAt().plus(FIRST_MOMENTS).isBefore(time.instant());
+                && running.startedAt().plus(STARTUP_PERIOD).isBefore(time.instant());
     }
 
     private static String otherVolume(MemberPaths paths, IdentityRecord identity)
@@ -139,13 +141,13 @@ public final class LocalHost implements Host {
         var now = Device.of(paths.dataDir());
         return now.equals(then)
                 ? ""
-                : "%s lay on device %s when %s joined, and is on %s now"
+                : "%s was on device %s when %s joined, but is now on device %s"
                         .formatted(paths.dataDir(), then, identity.member(), now);
     }
 
     private static boolean readOnly(MemberPaths paths) throws IOException {
         long free = freeBytes(paths.dataDir());
-        if (free >= 0 && free < RECORD_ROOM) {
+        if (free >= 0 && free < QUARANTINE_BYTES_MIN) {
             return true;
         }
         for (var place : List.of(paths.dataDir(), paths.parent())) {
@@ -157,8 +159,8 @@ public final class LocalHost implements Host {
         return false;
     }
 
-    /// A record of a member that has joined is completed by where its data lies: an empty mount
-    /// point must not look like lost data later.
+    /// Adds the device number to a `JOINED` record, so that an empty mount point is not later
+    /// mistaken for lost data.
     @Override
     public void writeRecord(HostSpec host, IdentityRecord identity) throws IOException {
         var paths = MemberPaths.of(host);
@@ -173,7 +175,7 @@ public final class LocalHost implements Host {
     }
 
     @Override
-    public void start(HostSpec host, LaunchSpec order) throws IOException, InterruptedException {
+    public void start(HostSpec host, LaunchSpec launch) throws IOException, InterruptedException {
         var paths = MemberPaths.of(host);
         awaitGuard(paths);
         if (processes.member(paths).isPresent()) {
@@ -181,9 +183,9 @@ public final class LocalHost implements Host {
         }
         try {
             Files.createDirectories(paths.parent());
-            guard.start(paths, order);
+            guard.start(paths, launch);
         } catch (OperatorException e) {
-            // Another start was a moment faster; what was asked for is done.
+            // A concurrent start won the race, so the member is running as requested.
             if (e.code() == ErrorCode.ALREADY_RUNNING) {
                 awaitGuard(paths);
                 if (processes.member(paths).isPresent()) {
@@ -195,28 +197,29 @@ public final class LocalHost implements Host {
     }
 
     @Override
-    public void stop(HostSpec host, Duration patience) throws IOException, InterruptedException {
+    public void stop(HostSpec host, Duration timeout) throws IOException, InterruptedException {
         var paths = MemberPaths.of(host);
         awaitGuard(paths);
         var member = processes.member(paths);
         if (member.isEmpty()
-                || ended(member.get(), paths, false, patience)
-                || ended(member.get(), paths, true, KILL_PATIENCE)) {
+                || signalAndAwait(member.get(), paths, false, timeout)
+                || signalAndAwait(member.get(), paths, true, KILL_TIMEOUT)) {
             return;
         }
         throw new OperatorException(
                 Failure.HOST_ACCESS,
                 ErrorCode.PROCESS_STUCK,
-                "etcd, pid %d, on %s did not end within %d s after SIGKILL"
-                        .formatted(member.get().pid(), paths.dataDir(), KILL_PATIENCE.toSeconds()),
-                "its data was not touched",
-                "see whose it is and what it waits for: `ps -o user,stat,wchan,args -p %d`"
+                "cannot stop etcd (PID %d) on %s: it did not exit within %s after SIGKILL"
+                        .formatted(
+                                member.get().pid(), paths.dataDir(), Text.duration(KILL_TIMEOUT)),
+                "The member's data was not changed.",
+                "ps -o user,stat,wchan,args -p %d  # shows its owner and what it is waiting for"
                         .formatted(member.get().pid()));
     }
 
     @Override
     public Optional<Path> quarantine(HostSpec host, String reason) throws IOException {
-        return asides.setAside(MemberPaths.of(host), reason);
+        return quarantine.setAside(MemberPaths.of(host), reason);
     }
 
     @Override
@@ -224,30 +227,31 @@ public final class LocalHost implements Host {
         DataInstaller.place(MemberPaths.of(host), preparedMember);
     }
 
-    /// The last lines of the member's log, newest last; control characters are shown as `?`.
+    /// Returns the last lines of the member's log, newest last, with control characters replaced by
+    /// `?`.
     ///
-    /// @param linesMax 1 or more; of a log of very long lines there may be fewer
+    /// @param linesMax at least 1; fewer lines are returned if they are very long
     public List<String> log(HostSpec host, int linesMax) throws IOException {
         return new MemberLog(MemberPaths.of(host)).tail(linesMax, Integer.MAX_VALUE);
     }
 
-    /// Keeps the log of a member within bounds for as long as it runs. One process at a time may do
+    /// Rotates the log of a running member if it is too large. Only one process at a time may call
     /// this.
     public void shortenLog(HostSpec host) throws IOException {
         new MemberLog(MemberPaths.of(host)).shorten();
     }
 
-    /// Data of this member that was set aside, oldest first.
+    /// Lists the member's quarantined data, oldest first.
     public List<QuarantinedData> asides(HostSpec host) throws IOException {
-        return asides.list(MemberPaths.of(host));
+        return quarantine.list(MemberPaths.of(host));
     }
 
-    /// Deletes data that was set aside, for good.
+    /// Permanently deletes quarantined data.
     ///
-    /// @param name as [QuarantinedData#name()] gives it
-    /// @throws OperatorException when there is none of that name, or etcd runs on it
+    /// @param name as returned by [QuarantinedData#name()]
+    /// @throws OperatorException if there is no such directory, or etcd is running on it
     public void purgeAside(HostSpec host, String name) throws IOException {
-        asides.purge(MemberPaths.of(host), name);
+        quarantine.purge(MemberPaths.of(host), name);
     }
 
     private HostFacts.MemberProcess running(MemberPaths paths) throws IOException {
@@ -263,8 +267,8 @@ public final class LocalHost implements Host {
                 : new HostFacts.MemberProcess.None();
     }
 
-    /// A guard that a manager left at work is that member already: in a moment it is etcd, with the
-    /// same pid, and perhaps between two of our looks.
+    /// Counts a running start guard as the member. It is about to become etcd with the same PID,
+    /// possibly between two checks.
     private Optional<ProcessTable.Entry> startedOrStarting(MemberPaths paths) throws IOException {
         var member = processes.member(paths);
         if (member.isPresent()) {
@@ -274,25 +278,24 @@ public final class LocalHost implements Host {
         return guard.isPresent() ? guard : processes.member(paths);
     }
 
-    /// A manager that died while it started a member has left a guard at work, which will be that
-    /// member in a moment, or gone.
+    /// Waits for a start guard left behind by a manager that died. It will shortly become the
+    /// member or exit.
     private void awaitGuard(MemberPaths paths) throws IOException, InterruptedException {
-        if (!Await.until(GUARD_PATIENCE, () -> processes.guard(paths).isEmpty())) {
+        if (!Await.until(GUARD_TIMEOUT, () -> processes.guard(paths).isEmpty())) {
             throw new OperatorException(
                     Failure.TIMED_OUT,
                     ErrorCode.START_STUCK,
-                    "a start guard works on %s since more than %d s; its disk may hang"
-                            .formatted(paths.dataDir(), GUARD_PATIENCE.toSeconds()),
-                    "nothing was changed",
-                    "see what it waits for: `fuser -v '%s'`".formatted(paths.lock()));
+                    "the start guard for %s has not finished after %s; the disk may be hanging"
+                            .formatted(paths.dataDir(), Text.duration(GUARD_TIMEOUT)),
+                    "Nothing was changed.",
+                    "fuser -v '%s'  # shows the blocked process".formatted(paths.lock()));
         }
     }
 
-    /// Signals a process and waits for its end. The handle is bound to pid and start time, and it
-    /// is taken before the process is looked at again: a pid that goes to a stranger at any moment
-    /// in between is not signalled.
-    private boolean ended(
-            ProcessTable.Entry member, MemberPaths paths, boolean forcibly, Duration patience)
+    /// Signals a process and waits for it to exit. The handle is bound to the PID and start time,
+    /// and is taken before the process is checked again, so a reused PID is never signaled.
+    private boolean signalAndAwait(
+            ProcessTable.Entry member, MemberPaths paths, boolean forcibly, Duration timeout)
             throws IOException, InterruptedException {
         var handle = ProcessHandle.of(member.pid());
         if (handle.isPresent() && processes.isStillMember(member, paths)) {
@@ -302,11 +305,11 @@ public final class LocalHost implements Host {
                 handle.get().destroy();
             }
         }
-        return Await.until(patience, () -> processes.hasEnded(member));
+        return Await.until(timeout, () -> processes.hasEnded(member));
     }
 
-    /// A `File` asks the kernel about the path; a `FileStore` first reads the table of all mounts,
-    /// which is a lot for a look that is repeated for ever.
+    /// Uses `File`, which queries only this path. `FileStore` first reads the whole mount table,
+    /// which is too slow for a periodic check.
     private static long freeBytes(Path dataDir) {
         for (var path = dataDir; path != null; path = path.getParent()) {
             if (Files.exists(path)) {

@@ -18,15 +18,14 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Set;
 
-/// The log file of a member: what the start guard and etcd print.
+/// A member's log file, which contains the output of the start guard and etcd.
 ///
-/// It is a file and never a pipe of ours, which would fill up and block etcd while the manager is
-/// stopped.
+/// It is a file because a pipe would fill up and block etcd while the manager is stopped.
 final class MemberLog {
     private static final long ROTATE_ABOVE_BYTES = 64L << 20;
     private static final int READ_BYTES_MAX = 8 << 20;
 
-    /// How the start guard's lines begin.
+    /// The prefix of the start guard's lines.
     static final String GUARD = "quorate start guard: ";
 
     private final Path file;
@@ -37,7 +36,8 @@ final class MemberLog {
         this.previous = paths.previousLog();
     }
 
-    /// Makes the file ready to be appended to: readable by the owner only, and not without bounds.
+    /// Rotates the file if it is too large, and creates it with owner-only permissions if it is
+    /// missing.
     void prepare() throws IOException {
         if (size() > ROTATE_ABOVE_BYTES) {
             Files.move(file, previous, StandardCopyOption.ATOMIC_MOVE);
@@ -45,13 +45,14 @@ final class MemberLog {
         try {
             Files.createFile(file, DurableFiles.OWNER_FILE);
         } catch (FileAlreadyExistsException _) {
-            // It is appended to.
+            // Append to the existing file.
         }
     }
 
-    /// The same while a member writes: it appends, so it goes on at the new end. Nothing is cut off
-    /// before it is copied, but for what comes in the instant between; ended anywhere, this leaves
-    /// lines twice. Where the disk has no room for a copy, the member needs what there is.
+    /// Rotates the log of a running member by copying and truncating it. etcd appends, so it
+    /// continues at the new end. Only lines written between the copy and the truncation are lost;
+    /// an interruption may duplicate lines. If the disk has no room for a copy, the log is
+    /// discarded to leave the space to the member.
     void shorten() throws IOException {
         if (size() <= ROTATE_ABOVE_BYTES) {
             return;
@@ -75,39 +76,41 @@ final class MemberLog {
                 copied += log.transferTo(copied, end - copied, copy);
                 end = size();
             }
-            // Else a start has begun a new file meanwhile, and this one is the previous.
+            // Otherwise a start has rotated the log in the meantime, and this is now the previous
+            // file.
             if (copied == end) {
                 log.truncate(0);
             }
         }
     }
 
-    /// In bytes; 0 when there is no log.
+    /// Returns the size in bytes, or 0 if there is no log.
     long size() throws IOException {
         return Files.exists(file) ? Files.size(file) : 0;
     }
 
-    /// The last lines, newest last; control characters are shown as `?`.
+    /// Returns the last lines, newest last, with control characters replaced by `?`.
     ///
-    /// @param bytesMax how much of the end of the file is looked at
+    /// @param bytesMax the maximum number of bytes to read from the end of the file
     List<String> tail(int linesMax, int bytesMax) throws IOException {
         var size = size();
         var from = Math.max(0, size - Math.min(bytesMax, READ_BYTES_MAX));
         var lines = lines(from);
-        // What is read from the middle of the file begins with a part of a line.
+        // A read from the middle of the file starts with a partial line.
         var whole = from > 0 && lines.size() > 1 ? lines.subList(1, lines.size()) : lines;
         return List.copyOf(whole.subList(Math.max(0, whole.size() - linesMax), whole.size()));
     }
 
-    /// What the guard said last, after a position in the file.
+    /// Returns the guard's last message after a position in the file.
     String lastGuardLine(long from) throws IOException {
         return lines(from).stream()
                 .filter(line -> line.startsWith(GUARD))
                 .map(line -> line.substring(GUARD.length()))
                 .reduce((_, later) -> later)
-                .orElse("the guard gave no reason");
+                .orElse("the start guard logged no reason");
     }
 
+    /// Keeps tabs, unlike `Text.printable`, because Go indents stack traces with them.
     private static String printable(String line) {
         var shown = line.toCharArray();
         for (var at = 0; at < shown.length; at++) {

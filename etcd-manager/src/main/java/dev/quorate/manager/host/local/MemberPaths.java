@@ -5,16 +5,16 @@ import dev.quorate.manager.spec.HostSpec;
 import java.nio.file.Path;
 import java.util.Objects;
 
-/// The files of one member. All that is Quorate's lies beside the data directory, not inside: the
-/// volume itself may be missing, and that must not look like a member that never was.
+/// The paths of one member's files. Quorate's own files are next to the data directory, not inside
+/// it, so that a missing volume does not look like a member that never existed.
 ///
-/// @param dataDir absolute, normalized
+/// @param dataDir absolute and normalized
 record MemberPaths(Path dataDir) {
     static MemberPaths of(HostSpec host) {
         return new MemberPaths(host.dataDir().toAbsolutePath().normalize());
     }
 
-    /// What etcd writes; the unit that is set aside and placed.
+    /// Returns the directory that etcd writes. It is quarantined and restored as a unit.
     Path member() {
         return dataDir.resolve("member");
     }
@@ -40,7 +40,7 @@ record MemberPaths(Path dataDir) {
     }
 
     Path parent() {
-        return Objects.requireNonNull(dataDir.getParent(), "a data directory is never the root");
+        return Objects.requireNonNull(dataDir.getParent(), "the data directory must not be /");
     }
 
     private Path beside(String suffix) {

@@ -6,29 +6,29 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// When a process started, as the kernel counts it: together with the pid it tells a process from
-/// all others that ever ran on this machine. The time of day that the JVM gives for a start is
-/// another for each program once somebody has set the clock.
+/// The start time of a process according to the kernel. Together with the PID, it uniquely
+/// identifies a process on this machine. The wall-clock start time that the JVM reports does not,
+/// because it differs between JVMs after the clock is set.
 ///
-/// @param boot the kernel's name for the time since it was booted
-/// @param ticks of its clock since then
+/// @param boot the kernel's boot ID
+/// @param ticks clock ticks since boot
 public record ProcessStart(String boot, long ticks) {
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
     private static final Path NAMESPACE = Path.of("/proc/self/ns/pid");
 
-    /// Empty when no such process is alive.
+    /// Returns empty if no live process has this PID.
     public static Optional<ProcessStart> of(long pid) {
         return ProcessTable.Stat.of(pid)
                 .filter(stat -> !stat.dead())
                 .map(stat -> new ProcessStart(currentBoot(), stat.startTicks()));
     }
 
-    /// In which this process has its pid: a container has one of its own.
+    /// Returns the PID namespace of this process. A container has its own.
     public static String namespace() {
         try {
             return Files.readSymbolicLink(NAMESPACE).toString();
         } catch (IOException e) {
-            throw new UncheckedIOException("every Linux names its namespaces", e);
+            throw new UncheckedIOException("cannot read " + NAMESPACE, e);
         }
     }
 
@@ -36,7 +36,7 @@ public record ProcessStart(String boot, long ticks) {
         try {
             return Files.readString(BOOT_ID).strip();
         } catch (IOException e) {
-            throw new UncheckedIOException("every Linux names its boot", e);
+            throw new UncheckedIOException("cannot read " + BOOT_ID, e);
         }
     }
 }

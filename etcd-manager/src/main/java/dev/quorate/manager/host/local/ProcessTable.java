@@ -14,10 +14,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/// The processes of this machine, as `/proc` shows them.
+/// Finds processes on this machine through `/proc`.
 ///
-/// A process is a member's when it is an etcd whose command line names the member's data directory;
-/// a pid alone says nothing, since it may have been given to a stranger.
+/// A process belongs to a member if it is an etcd whose command line names the member's data
+/// directory. A PID alone is not enough, because PIDs are reused.
 final class ProcessTable {
     private static final Path ROOT = Path.of("/");
     private static final Path PROC = ROOT.resolve("proc");
@@ -26,15 +26,15 @@ final class ProcessTable {
     private static final String DATA_DIR_FLAG = "data-dir";
     private static final int FILE_BYTES_MAX = 1 << 20;
 
-    /// What the kernel's arguments and file names are encoded in, as the JVM sees them.
+    /// The encoding of process arguments and file names, according to the JVM.
     private static final Charset NATIVE =
             Charset.forName(System.getProperty("native.encoding", "UTF-8"));
 
-    /// A process that is alive.
+    /// A live process.
     ///
-    /// @param startTicks when it started, in clock ticks since boot; with the pid, unique until
-    ///   reboot
-    /// @param commandLine its arguments, the program first; empty for a kernel thread
+    /// @param startTicks the start time in clock ticks since boot; together with the PID, unique
+    ///   until reboot
+    /// @param commandLine the program and its arguments; empty for a kernel thread
     record Entry(long pid, long startTicks, List<String> commandLine) {
         Entry {
             commandLine = List.copyOf(commandLine);
@@ -45,13 +45,13 @@ final class ProcessTable {
         }
     }
 
-    /// The etcd that runs on a member's data directory: the one that its pid file names, else any.
+    /// Finds the etcd process on a member's data directory, preferring the one in the PID file.
     Optional<Entry> member(MemberPaths paths) throws IOException {
         var named = fromPidFile(paths).filter(entry -> isMember(entry, paths));
         return named.isPresent() ? named : first(entry -> isMember(entry, paths));
     }
 
-    /// The start guard that is at work for a member, before it becomes etcd.
+    /// Finds a member's start guard that has not yet executed etcd.
     Optional<Entry> guard(MemberPaths paths) throws IOException {
         return first(entry ->
                 entry.commandLine().stream().anyMatch(StartGuard::isGuard)
@@ -59,13 +59,13 @@ final class ProcessTable {
                         && hasDataDir(entry, paths.dataDir()));
     }
 
-    /// The etcd that runs on any directory, such as data that was set aside.
+    /// Finds the etcd process on any directory, such as quarantined data.
     Optional<Entry> etcdOn(Path directory) throws IOException {
         return first(entry -> isEtcd(entry) && hasDataDir(entry, directory));
     }
 
-    /// Members, those that are being started, and etcd's tools, on data in a directory or below it.
-    /// A tool may be a script, and is then an argument of its shell.
+    /// Finds running members, starting members and etcd tools that use data under a directory. A
+    /// tool may be a script, in which case its name is an argument of the shell.
     List<Entry> workingIn(Path directory) throws IOException {
         return all(entry ->
                 entry.commandLine().stream()
@@ -76,22 +76,23 @@ final class ProcessTable {
                                 .isPresent());
     }
 
-    /// Whether a process that was seen before is still the same one, and a member's.
+    /// Returns whether a process seen earlier is still the same process and still belongs to the
+    /// member.
     boolean isStillMember(Entry seen, MemberPaths paths) {
         return read(seen.pid())
                 .filter(now -> now.startTicks() == seen.startTicks() && isMember(now, paths))
                 .isPresent();
     }
 
-    /// Whether a process that was seen before has let go of everything. One that ends loses its
-    /// command line first and its files, with their locks, last: only then is it a zombie without
-    /// threads, or gone.
+    /// Returns whether a process has released all its resources. An exiting process loses its
+    /// command line first and its files and locks last. Only then is it a zombie without threads,
+    /// or gone.
     boolean hasEnded(Entry seen) {
         var stat = Stat.of(seen.pid());
         return stat.isEmpty() || stat.get().startTicks() != seen.startTicks() || stat.get().dead();
     }
 
-    /// A process by its pid; empty when it is gone, or a zombie, which is gone but for its name.
+    /// Reads a process by PID. Returns empty if it does not exist or is a zombie.
     Optional<Entry> read(long pid) {
         var stat = Stat.of(pid);
         if (stat.isEmpty() || stat.get().dead()) {
@@ -101,12 +102,12 @@ final class ProcessTable {
             var commandLine = arguments(bytes(PROC.resolve(pid + "/cmdline")));
             return Optional.of(new Entry(pid, stat.get().startTicks(), commandLine));
         } catch (IOException _) {
-            // It ended while we looked, or belongs to somebody whose processes we may not see.
+            // The process has just exited, or belongs to a user whose processes are hidden.
             return Optional.empty();
         }
     }
 
-    /// Each argument ends with a zero byte; the last may be an empty one.
+    /// Splits a command line. Each argument ends with a zero byte, and the last one may be empty.
     private static List<String> arguments(byte[] commandLine) {
         if (commandLine.length == 0) {
             return List.of();
@@ -134,7 +135,8 @@ final class ProcessTable {
                 .isPresent();
     }
 
-    /// The value of the last `--data-dir`: Go's flags take one dash or two, `=` or a next argument.
+    /// Returns the value of the last `--data-dir`. Go accepts one or two dashes, and the value
+    /// after `=` or in the next argument.
     static Optional<String> dataDirArgument(List<String> commandLine) {
         var found = Optional.<String>empty();
         for (var index = 1; index < commandLine.size(); index++) {
@@ -178,8 +180,9 @@ final class ProcessTable {
                 .normalize();
     }
 
-    /// Whether a process finds at a path what we find there: in a container the same path is
-    /// another place. Where there is nothing, as after a loss, the nearest directory above tells.
+    /// Returns whether a path refers to the same file for that process as for this one, which is
+    /// not the case in a container. If the path does not exist, as after data loss, compares its
+    /// nearest existing ancestor.
     private static boolean sees(long pid, Path path) throws IOException {
         for (var here = path; here != null; here = here.getParent()) {
             var there = inside(pid, here);
@@ -190,8 +193,8 @@ final class ProcessTable {
         return false;
     }
 
-    /// Where we find what a process finds at a path. With the same mounts, and when those are not
-    /// for us to see, that is the same path: no disk is asked, since one may hang.
+    /// Translates a path from the mount namespace of a process. If the namespace is the same or is
+    /// not visible, returns the path unchanged without accessing the disk, which may hang.
     private static Path inside(long pid, Path path) {
         try {
             var theirs = Files.readSymbolicLink(PROC.resolve(pid + "/ns/mnt"));
@@ -241,7 +244,7 @@ final class ProcessTable {
         }
     }
 
-    /// Most processes do not, and all of them are looked through again and again.
+    /// A cheap first filter, because all processes are scanned repeatedly and few have this flag.
     private static boolean namesDataDir(String pid) {
         try {
             return new String(bytes(PROC.resolve(pid).resolve("cmdline")), ISO_8859_1)
@@ -257,11 +260,12 @@ final class ProcessTable {
         }
     }
 
-    /// What `/proc/PID/stat` says.
+    /// The relevant fields of `/proc/PID/stat`.
     ///
-    /// @param dead a zombie whose last thread has ended
+    /// @param dead whether the process is a zombie whose last thread has exited
     record Stat(long startTicks, boolean dead) {
-        /// Fields after the parenthesised name, which may itself hold spaces and parentheses.
+        /// Field indexes after the parenthesized name, which may itself contain spaces and
+        /// parentheses.
         private static final int STATE = 0;
 
         private static final int THREADS = 17;

@@ -25,12 +25,11 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/// Moves a member's data out of etcd's sight without losing it.
+/// Moves a member's data to a quarantine directory, where etcd does not use it.
 ///
-/// The aside directory gets the record first, then the data; the record beside the data directory
-/// goes last. So at every moment there is either the old pair of record and data in its place, or
-/// the data aside with its record, and a directory without data is never left with no trace of
-/// whose it was. A call that was interrupted is finished by the next.
+/// The record is copied first, then the data is moved, and the original record is deleted last. The
+/// data therefore always has its record with it, and an emptied directory always shows which member
+/// owned it. The next call completes an interrupted one.
 final class Quarantine {
     private static final String MEMBER = "member";
     private static final String RECORD = "quorate.json";
@@ -39,7 +38,7 @@ final class Quarantine {
     private final ProcessTable processes;
     private final Consumer<Step> done;
 
-    /// What is durable after each step of setting aside, in their order.
+    /// The durable steps of quarantining, in order.
     enum Step {
         DIRECTORY_MADE,
         RECORD_COPIED,
@@ -47,34 +46,34 @@ final class Quarantine {
         RECORD_REMOVED
     }
 
-    /// @param done told after each step
+    /// @param done called after each step
     Quarantine(InstantSource time, ProcessTable processes, Consumer<Step> done) {
         this.time = time;
         this.processes = processes;
         this.done = done;
     }
 
-    /// @return the directory that now holds data or record or both; empty when there was neither
-    /// @throws OperatorException when a process works on it, or its disk does not let it be moved
+    /// @return the quarantine directory, or empty if there was no data and no record
+    /// @throws OperatorException if the data is in use or cannot be moved
     Optional<Path> setAside(MemberPaths paths, String reason) throws IOException {
         try {
             return move(paths, reason);
         } catch (ClosedByInterruptException interrupted) {
             throw interrupted;
-        } catch (IOException | UncheckedIOException immovable) {
-            throw stuck(paths, immovable);
+        } catch (IOException | UncheckedIOException cause) {
+            throw moveFailed(paths, cause);
         }
     }
 
     private Optional<Path> move(MemberPaths paths, String reason) throws IOException {
-        try (var _ = DirectoryLock.take(paths, "set data aside")) {
+        try (var _ = DirectoryLock.take(paths, "quarantine the data")) {
             var user = processes.member(paths);
             if (user.isPresent()) {
                 throw inUse(
                         paths.dataDir(),
                         user.get(),
-                        "set data aside",
-                        IdentityFile.toStop(paths).orElseGet(() -> end(user.get())));
+                        "quarantine the data",
+                        IdentityFile.toStop(paths).orElseGet(() -> killCommand(user.get())));
             }
             var hasData = !Files.notExists(paths.member(), NOFOLLOW_LINKS);
             var record = recordBytes(paths.identityRecord());
@@ -82,25 +81,25 @@ final class Quarantine {
                 return Optional.empty();
             }
             var unfinished = unfinished(paths, record, hasData);
-            var aside = unfinished.isPresent() ? unfinished.get() : make(paths, reason);
+            var target = unfinished.isPresent() ? unfinished.get() : make(paths, reason);
             done.accept(Step.DIRECTORY_MADE);
             if (record.length > 0) {
-                DurableFiles.replace(aside.resolve(RECORD), record);
+                DurableFiles.replace(target.resolve(RECORD), record);
             }
             done.accept(Step.RECORD_COPIED);
             if (hasData) {
-                DurableFiles.rename(paths.member(), aside.resolve(MEMBER));
+                DurableFiles.rename(paths.member(), target.resolve(MEMBER));
             }
             done.accept(Step.DATA_MOVED);
             if (Files.deleteIfExists(paths.identityRecord())) {
                 DurableFiles.syncParent(paths.identityRecord());
             }
             done.accept(Step.RECORD_REMOVED);
-            return Optional.of(aside);
+            return Optional.of(target);
         }
     }
 
-    /// Oldest first.
+    /// Lists the quarantined data, oldest first.
     List<QuarantinedData> list(MemberPaths paths) throws IOException {
         if (!Files.isDirectory(paths.dataDir())) {
             return List.of();
@@ -119,30 +118,31 @@ final class Quarantine {
         return List.copyOf(found);
     }
 
-    /// Deletes data that was set aside, for good.
+    /// Permanently deletes quarantined data.
     ///
-    /// @param name as [QuarantinedData#name()] gives it; a path is none
+    /// @param name as returned by [QuarantinedData#name()]; paths are rejected
     void purge(MemberPaths paths, String name) throws IOException {
         var directory = paths.dataDir().resolve(name);
         if (QuarantineName.parse(name).isEmpty() || !Files.isDirectory(directory, NOFOLLOW_LINKS)) {
             throw new OperatorException(
                     Failure.NOT_FOUND,
                     ErrorCode.QUARANTINE_NOT_FOUND,
-                    "%s holds no data set aside as '%s'".formatted(paths.dataDir(), name),
-                    "nothing was deleted",
-                    "take a name from `quorate member quarantine list -c NAME`");
+                    "%s contains no quarantined data named '%s'".formatted(paths.dataDir(), name),
+                    "Nothing was deleted.",
+                    "quorate member quarantine list -c NAME");
         }
         var user = processes.etcdOn(directory);
         if (user.isPresent()) {
-            throw inUse(directory, user.get(), "delete it", end(user.get()));
+            throw inUse(
+                    directory, user.get(), "delete the quarantined data", killCommand(user.get()));
         }
         DurableFiles.deleteTree(directory);
         DurableFiles.sync(paths.dataDir());
     }
 
-    /// The aside that an interrupted call has made. Without data it was interrupted before the move
-    /// and is used now; with data and the very record that is still beside the directory, all that
-    /// is left to do is to remove that.
+    /// Finds the quarantine directory of an interrupted call. If it has no data, the call stopped
+    /// before the move and the directory is reused. If it has data and a copy of the current
+    /// record, only the original record remains to be deleted.
     private static Optional<Path> unfinished(MemberPaths paths, byte[] record, boolean hasData)
             throws IOException {
         for (var directory : directories(paths).reversed()) {
@@ -198,42 +198,40 @@ final class Quarantine {
     }
 
     private static OperatorException inUse(
-            Path directory, ProcessTable.Entry user, String intention, String remedy) {
+            Path directory, ProcessTable.Entry user, String action, String remedy) {
         return new OperatorException(
                 Failure.REFUSED,
                 ErrorCode.DATA_IN_USE,
-                "cannot %s: etcd, pid %d, runs on %s".formatted(intention, user.pid(), directory),
-                "nothing was moved or deleted",
+                "cannot %s: etcd (PID %d) is running on %s"
+                        .formatted(action, user.pid(), directory),
+                "Nothing was moved or deleted.",
                 remedy);
     }
 
-    /// Without its record the place is nobody's any more, and others are not kept waiting for it.
-    private static OperatorException stuck(MemberPaths paths, Exception immovable) {
+    /// The remedy suggests moving the record away, which releases the host so that other operations
+    /// are not blocked.
+    private static OperatorException moveFailed(MemberPaths paths, Exception cause) {
         return new OperatorException(
                 Failure.HOST_ACCESS,
                 ErrorCode.HOST_NOT_WRITABLE,
-                "the data in %s cannot be set aside: %s".formatted(paths.dataDir(), why(immovable)),
-                "nothing was deleted",
-                ("let this user write there, or, if that disk is lost, put the record beside it"
-                                + " away: mv '%1$s' '%1$s.lost'; if all is read-only since an error"
-                                + " of the disk, unmount it, and mount it again once it is mended;"
-                                + " then run the same command again")
+                "cannot quarantine the data in %s: %s".formatted(paths.dataDir(), describe(cause)),
+                "Nothing was deleted.",
+                "give this user write access to the directory\nif a disk error made it read-only, unmount it, repair it and mount it again\nmv '%1$s' '%1$s.lost'  # only if the disk is lost\nthen run the same command again"
                         .formatted(paths.identityRecord()),
-                immovable);
+                cause);
     }
 
-    /// Some exceptions tell by their class alone what happened.
-    private static String why(Exception immovable) {
-        return switch (immovable) {
-            case AccessDeniedException denied ->
-                    denied.getFile() + " may not be changed by this user";
+    /// Adds the reason for exceptions whose message is only a path.
+    private static String describe(Exception cause) {
+        return switch (cause) {
+            case AccessDeniedException denied -> denied.getFile() + ": permission denied";
             case FileAlreadyExistsException there ->
-                    there.getFile() + " is no directory that can be read";
-            default -> String.valueOf(immovable.getMessage());
+                    there.getFile() + " is not a readable directory";
+            default -> String.valueOf(cause.getMessage());
         };
     }
 
-    private static String end(ProcessTable.Entry user) {
-        return "see whose it is, and end it first: kill %d".formatted(user.pid());
+    private static String killCommand(ProcessTable.Entry user) {
+        return "kill %d  # check who owns this process first".formatted(user.pid());
     }
 }

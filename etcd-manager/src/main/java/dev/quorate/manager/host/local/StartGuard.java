@@ -4,6 +4,7 @@ import dev.quorate.Await;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Text;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.host.Host.LaunchSpec;
@@ -25,13 +26,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
 
-/// Starts members through `start-guard.sh`, which decides on the spot whether one may run.
+/// Starts members through `start-guard.sh`, which checks on the host whether the start is safe.
 ///
-/// The script is kept in the manager's home under the digest of its content, so a newer Quorate
-/// never changes a script that an older one is about to run.
+/// The script is stored in the state directory under its digest, so a newer Quorate never changes a
+/// script that an older one is about to run.
 final class StartGuard {
-    /// The guard reads some 30 MB and syncs a few small files; a busy disk takes seconds for it.
-    private static final Duration PATIENCE = Duration.ofSeconds(15);
+    /// The guard reads about 30 MB and syncs a few small files, which takes seconds on a busy disk.
+    private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
     private static final String RESOURCE = "start-guard.sh";
     private static final String FILE_PREFIX = "start-guard-";
@@ -41,48 +42,51 @@ final class StartGuard {
     private static final String UNKNOWN_ID = "-";
     private static final String UNSUPPORTED_ARCH = "ETCD_UNSUPPORTED_ARCH";
 
-    /// Four files and five parts of an identity come between; the digest comes after it.
+    /// Four paths and five identity fields precede the binary. Its digest follows it.
     private static final int BINARY_AFTER_SCRIPT = 10;
 
     private final Path directory;
     private final ProcessTable processes;
 
-    /// @param directory where the script is kept, created when missing
+    /// @param directory the directory for the script, created if missing
     StartGuard(Path directory, ProcessTable processes) {
         this.directory = directory;
         this.processes = processes;
     }
 
-    /// Whether an argument of a command line is the script of a guard, of whatever version.
+    /// Returns whether a command-line argument is a guard script of any version.
     static boolean isGuard(String argument) {
         return argument.substring(argument.lastIndexOf('/') + 1).startsWith(FILE_PREFIX);
     }
 
-    /// The process that a guard becomes, as [#command] put it together.
+    /// Returns the etcd process that a guard will become, by parsing the arguments from [#command].
     static ProcessTable.Entry etcdToBe(ProcessTable.Entry guard) {
-        var said = guard.commandLine();
-        var script = IntStream.range(0, said.size()).filter(i -> isGuard(said.get(i))).findFirst();
+        var arguments = guard.commandLine();
+        var script =
+                IntStream.range(0, arguments.size())
+                        .filter(i -> isGuard(arguments.get(i)))
+                        .findFirst();
         var binary = script.orElseThrow() + BINARY_AFTER_SCRIPT;
-        if (binary + 1 >= said.size()) {
+        if (binary + 1 >= arguments.size()) {
             return guard;
         }
-        var etcd = new ArrayList<>(said.subList(binary + 2, said.size()));
-        etcd.addFirst(said.get(binary));
+        var etcd = new ArrayList<>(arguments.subList(binary + 2, arguments.size()));
+        etcd.addFirst(arguments.get(binary));
         return new ProcessTable.Entry(guard.pid(), guard.startTicks(), etcd);
     }
 
-    /// Returns once etcd is the process, or has been and ended.
+    /// Returns once the guard has executed etcd, even if etcd has already exited.
     ///
-    /// @throws OperatorException when the guard refused
-    void start(MemberPaths paths, LaunchSpec order) throws IOException, InterruptedException {
+    /// @throws OperatorException if the guard refused the start
+    void start(MemberPaths paths, LaunchSpec launch) throws IOException, InterruptedException {
         var log = new MemberLog(paths);
         log.prepare();
         var logSize = log.size();
-        var process = spawn(paths, order);
-        var binary = order.binary().toString();
+        var process = spawn(paths, launch);
+        var binary = launch.binary().toString();
         var settled =
                 Await.until(
-                        PATIENCE,
+                        TIMEOUT,
                         () ->
                                 !process.isAlive()
                                         || processes
@@ -90,22 +94,22 @@ final class StartGuard {
                                                 .filter(seen -> seen.program().equals(binary))
                                                 .isPresent());
         if (!settled) {
-            throw stuck(paths, order, process.pid());
+            throw stuck(paths, launch, process.pid());
         }
         if (process.isAlive()) {
             return;
         }
         var refusal = GuardRefusal.of(process.exitValue());
         if (refusal.isPresent()) {
-            throw refusal.get().toException(order, paths, log.lastGuardLine(logSize));
+            throw refusal.get().toException(launch, paths, log.lastGuardLine(logSize));
         }
-        // Any other exit code is etcd's own: why it ended is in its log, for the observer to see.
+        // Any other exit code is from etcd. The observer finds the cause in the log.
     }
 
-    private Process spawn(MemberPaths paths, LaunchSpec order) throws IOException {
-        // A session of its own: no terminal, and nothing that ends the manager reaches it. What is
-        // run is a list of arguments; no value ever becomes part of a shell's text.
-        var builder = new ProcessBuilder(command(paths, order));
+    private Process spawn(MemberPaths paths, LaunchSpec launch) throws IOException {
+        // setsid detaches the process from the terminal and from signals sent to the manager.
+        // Values are passed as arguments and never become shell text.
+        var builder = new ProcessBuilder(command(paths, launch));
         builder.environment().clear();
         builder.environment().putAll(environment(System.getenv()));
         return builder.directory(new File("/"))
@@ -115,8 +119,9 @@ final class StartGuard {
                 .start();
     }
 
-    /// etcd takes every `ETCD_…` variable for one of its flags, but for one: without that an etcd
-    /// 3.4 does not start on arm64 (etcdmain/etcd.go, `checkSupportArch`; from 3.5 on it does).
+    /// Builds a minimal environment, because etcd treats `ETCD_…` variables as flags.
+    /// `ETCD_UNSUPPORTED_ARCH` is passed on, because 3.4 does not start on arm64 without it
+    /// (etcdmain/etcd.go, `checkSupportArch`; 3.5 and later do).
     ///
     /// @param ours this process's environment
     static Map<String, String> environment(Map<String, String> ours) {
@@ -130,8 +135,8 @@ final class StartGuard {
         return environment;
     }
 
-    private List<String> command(MemberPaths paths, LaunchSpec order) throws IOException {
-        var identity = order.identity();
+    private List<String> command(MemberPaths paths, LaunchSpec launch) throws IOException {
+        var identity = launch.identity();
         var command = new ArrayList<String>();
         command.addAll(List.of("setsid", "sh", script().toString()));
         command.addAll(
@@ -147,8 +152,8 @@ final class StartGuard {
                         identity.incarnation(),
                         identity.member(),
                         identity.memberId().map(MemberId::toString).orElse(UNKNOWN_ID)));
-        command.addAll(List.of(order.binary().toString(), order.binarySha256()));
-        command.addAll(order.arguments());
+        command.addAll(List.of(launch.binary().toString(), launch.binarySha256()));
+        command.addAll(launch.arguments());
         command.add("--data-dir=" + paths.dataDir());
         return command;
     }
@@ -175,15 +180,15 @@ final class StartGuard {
         }
     }
 
-    private static OperatorException stuck(MemberPaths paths, LaunchSpec order, long pid) {
-        var member = order.identity().member();
+    private static OperatorException stuck(MemberPaths paths, LaunchSpec launch, long pid) {
+        var member = launch.identity().member();
         return new OperatorException(
                 Failure.TIMED_OUT,
                 ErrorCode.START_STUCK,
-                "the start guard of %s, pid %d, was not done after %d s; the disk under %s may hang"
-                        .formatted(member, pid, PATIENCE.toSeconds(), paths.dataDir()),
-                "it goes on by itself: it starts the member or refuses to",
-                "look with `quorate member list -c %s`, then at the disk"
-                        .formatted(order.identity().cluster()));
+                "the start guard for %s (PID %d) has not finished after %s; the disk of %s may be hanging"
+                        .formatted(member, pid, Text.duration(TIMEOUT), paths.dataDir()),
+                "The start guard is still running and may yet start the member.",
+                "quorate member list -c %s  # if the member has not started, check the disk"
+                        .formatted(launch.identity().cluster()));
     }
 }

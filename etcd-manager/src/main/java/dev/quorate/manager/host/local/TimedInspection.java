@@ -17,38 +17,38 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Looks at disks that may hang: such a disk holds whoever reads it, beyond any interrupt.
+/// Runs host inspections with a deadline. A hanging disk blocks its readers uninterruptibly.
 ///
-/// The threads are platform threads, since a virtual one that hangs in a file takes the thread that
-/// carries it from all others, and daemons, since no process is to wait for a disk at its end.
-/// Between looks they are used again.
+/// It uses pooled platform threads, because a virtual thread that blocks on a file also blocks its
+/// carrier. They are daemon threads, so that a hanging disk cannot prevent exit.
 final class TimedInspection {
     private static final ExecutorService THREADS =
             Executors.newCachedThreadPool(
-                    Thread.ofPlatform().daemon().name("host-look-", 0).factory());
+                    Thread.ofPlatform().daemon().name("host-inspect-", 0).factory());
 
-    /// What was given up waiting for, by data directory: of the whole process, so that who opens a
-    /// cluster anew does not send another thread after the first.
+    /// Inspections that timed out, by data directory. The map is static so that reopening a cluster
+    /// does not block another thread on the same disk.
     private static final Map<Path, Future<HostFacts>> HANGING = new ConcurrentHashMap<>();
 
     private TimedInspection() {}
 
-    /// @return empty when it takes longer, or when an earlier look has not come back yet
-    static Optional<HostFacts> within(Duration deadline, Path dataDir, Callable<HostFacts> look)
+    /// @return empty if the inspection times out or an earlier one is still blocked
+    static Optional<HostFacts> within(
+            Duration deadline, Path dataDir, Callable<HostFacts> inspection)
             throws IOException, InterruptedException {
         if (hangs(dataDir)) {
             return Optional.empty();
         }
-        var looking = THREADS.submit(look);
+        var pending = THREADS.submit(inspection);
         try {
-            return Optional.of(looking.get(deadline.toNanos(), TimeUnit.NANOSECONDS));
+            return Optional.of(pending.get(deadline.toNanos(), TimeUnit.NANOSECONDS));
         } catch (TimeoutException _) {
             return Optional.empty();
         } catch (ExecutionException failed) {
             throw ThreadFailure.of(failed);
         } finally {
-            if (!looking.isDone()) {
-                HANGING.put(dataDir, looking);
+            if (!pending.isDone()) {
+                HANGING.put(dataDir, pending);
             }
         }
     }
@@ -58,7 +58,7 @@ final class TimedInspection {
         if (before == null || !before.isDone()) {
             return before != null;
         }
-        // What it saw is old by now.
+        // Its result is stale.
         HANGING.remove(dataDir, before);
         return false;
     }

@@ -7,25 +7,26 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// How far the raft logs of members go that have ended. Such a log stays as it is, and its last
-/// segment has up to 64 MB: it is read once, however often somebody looks while its member is down.
+/// Caches the last Raft log index of stopped members. Their WAL does not change, and its last
+/// segment has up to 64 MB, so it is read only once while the member is down.
 final class WalIndexCache {
     private final Reading reading;
     private final Map<Path, Read> known = new ConcurrentHashMap<>();
 
-    /// How a segment is read.
+    /// Reads the last index from a segment.
     interface Reading {
         long lastIndexIn(Path segment) throws IOException;
     }
 
-    /// @param version another one after each change, also after one that keeps size and time
+    /// @param version changes with every write, even one that preserves the size and modification
+    ///   time
     private record Read(Path segment, Map<String, Object> version, long lastIndex) {}
 
     WalIndexCache(Reading reading) {
         this.reading = reading;
     }
 
-    /// As [WalReader#lastIndex].
+    /// Returns the same as [WalReader#lastIndex].
     OptionalLong lastIndex(Path wal) throws IOException {
         var segment = WalReader.lastSegment(wal);
         return segment.isEmpty()

@@ -17,13 +17,13 @@ import java.util.OptionalLong;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Whose the raft log of a member is and how far it goes, read from its files. etcd's own programs
-/// tell it of a running member alone; whether one may run at all has to be known before.
+/// Reads the owner and the last index of a member's Raft log from its WAL files. etcd reports them
+/// only for a running member, but they are needed to decide whether it may start.
 ///
-/// A segment is called after its number and the index of its first entry. It is a sequence of
-/// frames: eight bytes of length, little endian, whose highest byte tells the padding, then a
-/// record {1: type, 2: crc, 3: data}; the rest of the file is zero. The second frame of each is {1:
-/// member, 2: cluster} (`server/storage/wal`, 3.4 to 3.7).
+/// A segment is named after its sequence number and the index of its first entry. It is a sequence
+/// of frames: an 8-byte little-endian length whose highest byte encodes the padding, then a record
+/// {1: type, 2: crc, 3: data}. The rest of the file is zero. The second frame of each segment is
+/// {1: member, 2: cluster} (`server/storage/wal`, 3.4 to 3.7).
 final class WalReader {
     private static final Pattern SEGMENT = Pattern.compile("[0-9a-f]{16}-([0-9a-f]{16})\\.wal");
     private static final int HEADER_BYTES_MAX = 64;
@@ -36,14 +36,14 @@ final class WalReader {
 
     private WalReader() {}
 
-    /// The index of the last entry, or of a snapshot that replaced it; empty when there is no log,
-    /// or none that is understood here.
+    /// Returns the index of the last entry, or of a snapshot that replaced it. Empty if the WAL is
+    /// missing or not recognized.
     static OptionalLong lastIndex(Path wal) throws IOException {
         var last = lastSegment(wal);
         return last.isEmpty() ? OptionalLong.empty() : OptionalLong.of(lastIndexIn(last.get()));
     }
 
-    /// Who has written it; empty when there is no log, or none that is understood here.
+    /// Returns the member that wrote the WAL. Empty if the WAL is missing or not recognized.
     static Optional<Writer> writer(Path wal) throws IOException {
         var last = lastSegment(wal);
         return last.isEmpty() ? Optional.empty() : writerOf(last.get());
@@ -68,7 +68,7 @@ final class WalReader {
         }
     }
 
-    /// Where a log ends; empty as for [#lastIndex].
+    /// Returns the newest segment, if any.
     static Optional<Path> lastSegment(Path wal) throws IOException {
         try (Stream<Path> files = Files.list(wal)) {
             return files.filter(file -> SEGMENT.matcher(name(file)).matches())
@@ -83,12 +83,13 @@ final class WalReader {
     private static long firstIndex(Path segment) {
         var matcher = SEGMENT.matcher(name(segment));
         if (!matcher.matches()) {
-            throw new IllegalArgumentException(segment + " is no segment");
+            throw new IllegalArgumentException(segment + " is not a WAL segment");
         }
         return Long.parseUnsignedLong(matcher.group(1), 16);
     }
 
-    /// That of the segments before it while it holds no entry.
+    /// Returns the last index in a segment. For a segment without entries, that is the last index
+    /// of the previous one.
     static long lastIndexIn(Path segment) throws IOException {
         var last = Math.max(0, firstIndex(segment) - 1);
         try (var in = new DataInputStream(new BufferedInputStream(Files.newInputStream(segment)))) {
@@ -119,7 +120,7 @@ final class WalReader {
                 : type == SNAPSHOT ? Math.max(last, number(record, 1, last)) : last;
     }
 
-    /// What a record is, whose data is then next in the buffer; 0 when that cannot be told.
+    /// Returns the record's type, or 0 if unknown, and advances the buffer to its data.
     private static long type(ByteBuffer record) {
         var type = 0L;
         while (record.remaining() > 1) {
@@ -139,7 +140,7 @@ final class WalReader {
         return 0;
     }
 
-    /// A numeric field of the message that follows; the fields before it are numbers as well.
+    /// Reads a numeric field of the next message. All fields before it must be numeric too.
     private static long number(ByteBuffer message, int field, long otherwise) {
         while (message.remaining() > 1) {
             var tag = message.get();

@@ -11,44 +11,44 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Remembers version and digest of files whose size, time and inode have not changed, so that a
-/// second listing neither runs them nor reads 27 MB of each. Nothing is ever started on the word of
-/// this memory.
+/// Caches the version and digest of binaries by size, modification time and inode, so that a
+/// repeated listing does not run them or read 27 MB of each. It is never used to decide whether a
+/// binary may be started.
 final class BinaryInfoCache {
     private static final int FORMAT = 1;
     private static final String FILE_NAME = "listing.json";
 
     private final Path cache;
-    private final Path memory;
-    private final List<Entry> remembered;
+    private final Path cacheFile;
+    private final List<Entry> cached;
     private final List<Entry> seen = new ArrayList<>();
 
-    private BinaryInfoCache(Path cache, List<Entry> remembered) {
+    private BinaryInfoCache(Path cache, List<Entry> cached) {
         this.cache = cache;
-        this.memory = cache.resolve(FILE_NAME);
-        this.remembered = remembered;
+        this.cacheFile = cache.resolve(FILE_NAME);
+        this.cached = cached;
     }
 
     static BinaryInfoCache load(Path cache) {
-        var memory = cache.resolve(FILE_NAME);
+        var cacheFile = cache.resolve(FILE_NAME);
         try {
             return new BinaryInfoCache(
                     cache,
-                    new RecordFile<>(memory, Memory.class)
+                    new RecordFile<>(cacheFile, CacheFile.class)
                             .read()
-                            .map(Memory::seen)
+                            .map(CacheFile::seen)
                             .orElse(List.of()));
         } catch (IOException e) {
-            // A damaged memory costs one slow listing.
+            // A corrupt cache file only makes one listing slower.
             return new BinaryInfoCache(cache, List.of());
         }
     }
 
-    private record Memory(int format, List<Entry> seen) {}
+    private record CacheFile(int format, List<Entry> seen) {}
 
     private record Entry(
             String path, long size, String modified, String inode, String version, String sha256) {
-        boolean isOf(Path file, BasicFileAttributes attributes) {
+        boolean matches(Path file, BasicFileAttributes attributes) {
             return path.equals(file.toString())
                     && size == attributes.size()
                     && modified.equals(attributes.lastModifiedTime().toString())
@@ -59,34 +59,34 @@ final class BinaryInfoCache {
     record File(EtcdVersion version, Sha256 digest) {}
 
     @FunctionalInterface
-    interface VersionQuestion {
-        EtcdVersion ask() throws IOException, InterruptedException;
+    interface VersionSupplier {
+        EtcdVersion get() throws IOException, InterruptedException;
     }
 
-    File file(Path file, VersionQuestion version) throws IOException, InterruptedException {
+    File file(Path file, VersionSupplier version) throws IOException, InterruptedException {
         var attributes = Files.readAttributes(file, BasicFileAttributes.class);
-        var known = remembered.stream().filter(entry -> entry.isOf(file, attributes)).findFirst();
-        var entry = known.isPresent() ? known.get() : look(file, attributes, version);
+        var known = cached.stream().filter(entry -> entry.matches(file, attributes)).findFirst();
+        var entry = known.isPresent() ? known.get() : inspect(file, attributes, version);
         seen.add(entry);
         return new File(
                 EtcdVersion.reported(entry.version).orElseThrow(), new Sha256(entry.sha256));
     }
 
-    private static Entry look(Path file, BasicFileAttributes attributes, VersionQuestion version)
+    private static Entry inspect(Path file, BasicFileAttributes attributes, VersionSupplier version)
             throws IOException, InterruptedException {
         return new Entry(
                 file.toString(),
                 attributes.size(),
                 attributes.lastModifiedTime().toString(),
                 String.valueOf(attributes.fileKey()),
-                version.ask().toString(),
+                version.get().toString(),
                 Sha256.of(file).hex());
     }
 
-    /// Keeps what was seen; without a cache to keep it in, the next listing is slow again.
+    /// Saves the entries used since loading, if the cache directory is writable.
     void save() throws IOException {
-        if (!seen.equals(remembered) && Files.isWritable(cache)) {
-            new RecordFile<>(memory, Memory.class).write(new Memory(FORMAT, seen));
+        if (!seen.equals(cached) && Files.isWritable(cache)) {
+            new RecordFile<>(cacheFile, CacheFile.class).write(new CacheFile(FORMAT, seen));
         }
     }
 }

@@ -7,24 +7,24 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// A way to get the binaries of a version.
+/// A source from which the binaries of a version can be installed.
 interface BinarySource {
     ReleaseOrigin origin();
 
-    /// For a person, such as `official release`.
+    /// Returns the name for messages, such as `official release`.
     String title();
 
-    /// Puts the binaries into a workspace. They are not trusted to be of the version that was asked
-    /// for, nor to be complete: the caller looks.
+    /// Writes the binaries to a workspace. The caller checks that they are complete and have the
+    /// requested version.
     ///
-    /// @return where exactly they came from, for the record
-    /// @throws IOException when this source does not have them; the message is the reason
+    /// @return the exact source, for the release record
+    /// @throws IOException if this source cannot provide them; the message gives the reason
     String fetch(EtcdVersion version, Workspace workspace, ReleaseProgress progress)
             throws IOException, InterruptedException;
 
     /// Two empty directories on the cache's file system.
     ///
-    /// @param release takes the binaries
-    /// @param scratch takes whatever is needed on the way, and is deleted
+    /// @param release receives the binaries
+    /// @param scratch receives temporary files and is deleted afterward
     record Workspace(Path release, Path scratch) {}
 }

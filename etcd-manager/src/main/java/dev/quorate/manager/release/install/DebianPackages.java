@@ -17,13 +17,13 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/// Debian's packages of etcd, downloaded and unpacked without installing them. apt checks their
+/// Downloads and unpacks Debian's etcd packages without installing them. apt verifies their
 /// signatures.
 final class DebianPackages implements BinarySource {
     private static final List<String> PACKAGES = List.of("etcd-server", "etcd-client");
-    private static final Duration ASK_LIMIT = Duration.ofSeconds(30);
-    private static final Duration FETCH_LIMIT = Duration.ofMinutes(5);
-    private static final List<String> IMPATIENT =
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration FETCH_TIMEOUT = Duration.ofMinutes(5);
+    private static final List<String> FAIL_FAST_OPTIONS =
             List.of("-o", "Acquire::Retries=0", "-o", "Acquire::http::Timeout=5");
 
     private final Machine machine;
@@ -46,21 +46,21 @@ final class DebianPackages implements BinarySource {
     public String fetch(EtcdVersion version, Workspace workspace, ReleaseProgress progress)
             throws IOException, InterruptedException {
         var scratch = workspace.scratch();
-        progress.phase("asking apt for etcd " + version);
+        progress.phase("Searching apt for etcd " + version);
         var offered = offered(scratch);
         if (offered.isEmpty() && machine.root()) {
-            progress.phase("updating apt's package lists");
-            run(FETCH_LIMIT, scratch, "apt-get", "update");
+            progress.phase("Updating apt package lists");
+            run(FETCH_TIMEOUT, scratch, "apt-get", "update");
             offered = offered(scratch);
         }
         var chosen = choose(offered, version);
-        progress.phase("downloading " + String.join(", ", chosen));
+        progress.phase("Downloading " + String.join(", ", chosen));
         var download = new ArrayList<>(List.of("download"));
         download.addAll(chosen);
-        run(FETCH_LIMIT, scratch, "apt-get", download.toArray(String[]::new));
+        run(FETCH_TIMEOUT, scratch, "apt-get", download.toArray(String[]::new));
         var root = Files.createDirectory(scratch.resolve("root"));
         for (var file : packageFiles(scratch)) {
-            run(ASK_LIMIT, scratch, "dpkg-deb", "-x", file.toString(), root.toString());
+            run(QUERY_TIMEOUT, scratch, "dpkg-deb", "-x", file.toString(), root.toString());
         }
         for (var binary : EtcdBinary.values()) {
             var file = root.resolve("usr/bin").resolve(binary.fileName());
@@ -71,20 +71,19 @@ final class DebianPackages implements BinarySource {
         return String.join(" ", chosen);
     }
 
-    /// One of the offers for each package whose upstream version is the wanted one, as
-    /// `package=version`.
+    /// Selects one candidate per package with the requested upstream version, as `package=version`.
     private static List<String> choose(List<Offer> offered, EtcdVersion wanted) throws IOException {
         var chosen = new ArrayList<String>();
         for (var name : PACKAGES) {
             offered.stream()
-                    .filter(offer -> offer.name.equals(name) && offer.isOf(wanted))
+                    .filter(offer -> offer.name.equals(name) && offer.matches(wanted))
                     .findFirst()
                     .ifPresent(offer -> chosen.add(name + "=" + offer.version));
         }
         if (chosen.size() < PACKAGES.size()) {
             throw new IOException(
                     offered.isEmpty()
-                            ? "apt's lists have no etcd (as root, `apt-get update` fills them)"
+                            ? "etcd is not in the apt package lists (run `apt-get update` as root)"
                             : "apt offers %s, not %s"
                                     .formatted(
                                             String.join(
@@ -101,7 +100,7 @@ final class DebianPackages implements BinarySource {
     private List<Offer> offered(Path scratch) throws IOException, InterruptedException {
         var arguments = new ArrayList<>(List.of("madison"));
         arguments.addAll(PACKAGES);
-        return run(ASK_LIMIT, scratch, "apt-cache", arguments.toArray(String[]::new))
+        return run(QUERY_TIMEOUT, scratch, "apt-cache", arguments.toArray(String[]::new))
                 .output()
                 .lines()
                 .map(line -> line.split("\\|"))
@@ -116,11 +115,11 @@ final class DebianPackages implements BinarySource {
             throws IOException, InterruptedException {
         var file =
                 machine.program(program)
-                        .orElseThrow(() ->
-                                new IOException("there is no %s on the PATH".formatted(program)));
+                        .orElseThrow(
+                                () -> new IOException("%s not found in PATH".formatted(program)));
         var all = new ArrayList<>(List.of(file.toString()));
         if (program.equals("apt-get")) {
-            all.addAll(IMPATIENT);
+            all.addAll(FAIL_FAST_OPTIONS);
         }
         all.addAll(List.of(arguments));
         var environment = new TreeMap<>(machine.scrubbedEnvironment());
@@ -140,9 +139,9 @@ final class DebianPackages implements BinarySource {
     }
 
     private record Offer(String name, String version) {
-        /// Debian's version is `[epoch:]upstream-revision`; a `+` or `~` in it marks a changed
-        /// upstream.
-        boolean isOf(EtcdVersion wanted) {
+        /// A Debian version is `[epoch:]upstream-revision`. A `+` or `~` in the upstream part marks
+        /// a modified release.
+        boolean matches(EtcdVersion wanted) {
             var upstream = version.replaceFirst("^[0-9]+:", "").replaceFirst("-[^-]*$", "");
             return upstream.equals(wanted.toString());
         }

@@ -22,8 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// The digests of binaries outside the cache, as they were when first used; kept in the cache, by
-/// the real path of etcd and its version.
+/// Stores the digests that binaries outside the cache had on first use, by the real path of etcd
+/// and its version. The file is in the cache directory.
 final class DigestPins {
     private static final int FORMAT = 1;
     private static final Duration LOCK_LIMIT = Duration.ofSeconds(30);
@@ -39,16 +39,16 @@ final class DigestPins {
     }
 
     record Pin(String etcd, String version, Map<String, String> sha256, String pinnedAt) {
-        boolean isOf(Path realPath, EtcdVersion wanted) {
+        boolean matches(Path realPath, EtcdVersion wanted) {
             return etcd.equals(realPath.toString()) && version.equals(wanted.toString());
         }
     }
 
     private record PinFile(int format, List<Pin> pins) {}
 
-    /// @throws OperatorException when the pins were damaged
+    /// @throws OperatorException if the file is corrupt
     Optional<Map<EtcdBinary, Sha256>> of(Path realPath, EtcdVersion version) {
-        var pinned = all().stream().filter(pin -> pin.isOf(realPath, version)).findFirst();
+        var pinned = all().stream().filter(pin -> pin.matches(realPath, version)).findFirst();
         if (pinned.isEmpty()) {
             return Optional.empty();
         }
@@ -60,12 +60,15 @@ final class DigestPins {
         } catch (IllegalArgumentException e) {
             throw damaged(e.getMessage(), e);
         }
-        throw damaged("%s lacks some of %s".formatted(realPath, EtcdBinary.of(version)), null);
+        throw damaged(
+                "the entry for %s does not cover all of %s"
+                        .formatted(realPath, EtcdBinary.of(version)),
+                null);
     }
 
-    /// Pins digests, unless others are pinned already: the first ones stand.
+    /// Pins digests unless digests are already pinned.
     ///
-    /// @return what is pinned
+    /// @return the pinned digests
     Map<EtcdBinary, Sha256> pin(Path realPath, EtcdVersion version, Map<EtcdBinary, Sha256> digests)
             throws IOException, InterruptedException {
         try (var _ = lock()) {
@@ -77,7 +80,7 @@ final class DigestPins {
         }
     }
 
-    /// Pins digests for which a person vouches, whatever was pinned before.
+    /// Pins digests that the operator has approved, replacing any earlier ones.
     void renew(Path realPath, EtcdVersion version, Map<EtcdBinary, Sha256> digests)
             throws IOException, InterruptedException {
         try (var _ = lock()) {
@@ -88,7 +91,7 @@ final class DigestPins {
     private void write(Path realPath, EtcdVersion version, Map<EtcdBinary, Sha256> digests)
             throws IOException {
         var pins = new ArrayList<>(all());
-        pins.removeIf(pin -> pin.isOf(realPath, version));
+        pins.removeIf(pin -> pin.matches(realPath, version));
         pins.add(
                 new Pin(
                         realPath.toString(),
@@ -119,9 +122,10 @@ final class DigestPins {
         return new OperatorException(
                 Failure.MISMATCH,
                 ErrorCode.ETCD_PINS_DAMAGED,
-                "the pinned digests in %s cannot be used: %s".formatted(file, what),
+                "cannot read the pinned digests in %s: %s".formatted(file, what),
                 "Nothing was started or changed.",
-                "remove that file if you trust the binaries that are there: they are pinned anew",
+                "if you trust the installed binaries, delete that file; they are pinned again on"
+                        + " next use",
                 cause);
     }
 }

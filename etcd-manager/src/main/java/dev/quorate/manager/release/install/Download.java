@@ -1,5 +1,6 @@
 package dev.quorate.manager.release.install;
 
+import dev.quorate.Text;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.ReleaseProgress;
 
@@ -19,11 +20,11 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Reads one file from an `https`, `http` or `file` address, within limits of time and size.
+/// Downloads one file from an `https`, `http` or `file` URL, with time and size limits.
 final class Download {
     private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
 
-    /// Covers what the connect limit does not: a name server that does not answer.
+    /// Covers an unresponsive DNS server, which the connect timeout does not.
     private static final Duration OPEN_LIMIT = Duration.ofSeconds(10);
 
     private static final Duration STALL_LIMIT = Duration.ofSeconds(20);
@@ -37,8 +38,8 @@ final class Download {
         this.progress = progress;
     }
 
-    /// @return the digest of what was written
-    /// @throws IOException when it cannot be had whole; the message names the address
+    /// @return the digest of the written file
+    /// @throws IOException if the download fails or is incomplete
     Sha256 to(Path file, long bytesMax) throws IOException, InterruptedException {
         try (var body = open();
                 var digesting = new DigestInputStream(body.stream, Sha256.newDigest());
@@ -48,7 +49,7 @@ final class Download {
         }
     }
 
-    /// The whole file as text.
+    /// Returns the whole file as text.
     String text(int bytesMax) throws IOException, InterruptedException {
         try (var body = open();
                 var out = new ByteArrayOutputStream()) {
@@ -69,15 +70,16 @@ final class Download {
             }
             if (System.nanoTime() - deadline > 0) {
                 throw new IOException(
-                        "%s was not read within %d min"
-                                .formatted(address, TOTAL_LIMIT.toMinutes()));
+                        "download of %s timed out after %s"
+                                .formatted(address, Text.duration(TOTAL_LIMIT)));
             }
             out.write(buffer, 0, read);
             progress.bytes(done, length);
         }
         if (length >= 0 && done != length) {
             throw new IOException(
-                    "%s was cut short after %d of %d bytes".formatted(address, done, length));
+                    "download of %s was truncated after %d of %d bytes"
+                            .formatted(address, done, length));
         }
     }
 
@@ -90,35 +92,35 @@ final class Download {
         connection.setConnectTimeout((int) CONNECT_LIMIT.toMillis());
         connection.setReadTimeout((int) STALL_LIMIT.toMillis());
         connection.setRequestProperty("User-Agent", "quorate");
-        var answered = new FutureTask<>(() -> answer(connection));
-        Thread.ofVirtual().start(answered);
+        var response = new FutureTask<>(() -> readResponse(connection));
+        Thread.ofVirtual().start(response);
         try {
-            return answered.get(OPEN_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+            return response.get(OPEN_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException | InterruptedException e) {
             connection.disconnect();
             if (e instanceof InterruptedException interrupted) {
                 throw interrupted;
             }
             throw new IOException(
-                    "no answer from %s within %d s"
-                            .formatted(address.getHost(), OPEN_LIMIT.toSeconds()),
+                    "no response from %s within %s"
+                            .formatted(address.getHost(), Text.duration(OPEN_LIMIT)),
                     e);
         } catch (ExecutionException e) {
             connection.disconnect();
             if (e.getCause() instanceof IOException failure) {
                 throw failure;
             }
-            throw new IOException("%s cannot be read".formatted(address), e);
+            throw new IOException("cannot download %s".formatted(address), e);
         }
     }
 
-    private Body answer(HttpURLConnection connection) throws IOException {
+    private Body readResponse(HttpURLConnection connection) throws IOException {
         var status = connection.getResponseCode();
         if (status == HttpURLConnection.HTTP_NOT_FOUND) {
             throw new IOException("%s does not exist (404)".formatted(address));
         }
         if (status != HttpURLConnection.HTTP_OK) {
-            throw new IOException("%s was answered with status %d".formatted(address, status));
+            throw new IOException("%s returned HTTP status %d".formatted(address, status));
         }
         return new Body(connection.getInputStream(), connection.getContentLengthLong());
     }

@@ -22,26 +22,26 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// The releases of etcd on a machine: finds them, gets them, tells what is there.
+/// Finds, installs and lists the etcd releases on a machine.
 ///
-/// A version is looked for in the directories of `QUORATE_ETCD_BIN`, in the cache and on the
-/// `PATH`; then fetched as an official archive, built from Go modules, or unpacked from Debian's
-/// packages, whichever works first.
+/// The search order is `QUORATE_ETCD_BIN`, the cache and `PATH`. A missing version is installed
+/// from the first source that works: the official archive, a build from Go modules, or Debian's
+/// packages.
 public final class EtcdReleases {
     private final Machine machine;
     private final ReleaseCache cache;
     private final DigestPins pins;
-    private final SearchPath places;
+    private final SearchPath searchPath;
     private final VersionProbe probe;
     private final List<BinarySource> sources;
 
-    /// @throws OperatorException when the environment names no usable place for the cache
+    /// @throws OperatorException if the environment does not specify a usable cache directory
     public EtcdReleases(Machine machine, Clock clock) {
         var root = ReleaseCache.rootOf(machine);
         this.machine = machine;
         this.cache = new ReleaseCache(root, machine, clock);
         this.pins = new DigestPins(root, clock);
-        this.places = new SearchPath(machine);
+        this.searchPath = new SearchPath(machine);
         this.probe = new VersionProbe(machine);
         this.sources =
                 List.of(
@@ -50,8 +50,7 @@ public final class EtcdReleases {
                         new DebianPackages(machine));
     }
 
-    /// Looks on this machine only. What is found outside the cache is pinned now, if it was not
-    /// yet.
+    /// Searches this machine only. Binaries outside the cache are pinned when first found.
     public Optional<EtcdBinaries> find(EtcdVersion version)
             throws IOException, InterruptedException {
         return search(version, new ArrayList<>());
@@ -59,7 +58,7 @@ public final class EtcdReleases {
 
     /// Finds a version, or installs it.
     ///
-    /// @throws OperatorException when no source has it, with what each of them said
+    /// @throws OperatorException if no source provides it; the message lists each source's error
     public EtcdBinaries obtain(EtcdVersion version, ReleaseProgress progress)
             throws IOException, InterruptedException {
         var reasons = new ArrayList<String>();
@@ -71,16 +70,16 @@ public final class EtcdReleases {
         return fetch(version, progress, reasons);
     }
 
-    /// Installs a version into the cache, or replaces it there when it was changed. Where
-    /// `QUORATE_ETCD_BIN` has it the cache would never be looked at, so nothing is installed.
+    /// Installs a version in the cache, replacing cached binaries that were modified. Installs
+    /// nothing if `QUORATE_ETCD_BIN` provides the version, because that takes precedence over the
+    /// cache.
     ///
-    /// @throws OperatorException when no source has it, with what each of them said, or when what
-    ///   is configured has changed
+    /// @throws OperatorException if no source provides it, or the configured binaries have changed
     public EtcdBinaries install(EtcdVersion version, ReleaseProgress progress)
             throws IOException, InterruptedException {
         refuseKnownBad(version);
         var reasons = new ArrayList<String>();
-        var configured = firstOf(places.configured(version), version, reasons);
+        var configured = firstOf(searchPath.configured(version), version, reasons);
         if (configured.isPresent()) {
             configured.get().verify();
             return configured.get();
@@ -88,11 +87,12 @@ public final class EtcdReleases {
         return fetch(version, progress, reasons);
     }
 
-    /// Installs a version from a release archive or a directory, without a network. A directory is
-    /// thereby vouched for: what is in it now is pinned, also where it is used in place.
+    /// Installs a version from a local release archive or directory. Importing a directory also
+    /// pins its current content for use in place.
     ///
-    /// @param sha256 expected of the archive, or of etcd in the directory; null leaves it unchecked
-    /// @throws OperatorException when it is not there, not that version or not of that digest
+    /// @param sha256 the expected digest of the archive, or of etcd in the directory; null skips
+    ///   the check
+    /// @throws OperatorException if the source is missing, or has the wrong version or digest
     public EtcdBinaries importFrom(
             EtcdVersion version, Path from, @Nullable String sha256, ReleaseProgress progress)
             throws IOException, InterruptedException {
@@ -101,7 +101,7 @@ public final class EtcdReleases {
         var reasons = new ArrayList<String>();
         var imported =
                 cache.replace(version, source, progress, reasons)
-                        .orElseThrow(() -> notThatRelease(version, from, reasons));
+                        .orElseThrow(() -> invalidImport(version, from, reasons));
         var holder = source.holder(version);
         if (holder.isPresent()) {
             var etcd = holder.get().resolve(EtcdBinary.ETCD.fileName()).toRealPath();
@@ -110,14 +110,14 @@ public final class EtcdReleases {
         return imported;
     }
 
-    /// What is there, in the order in which it is looked for.
+    /// Lists the releases in search order.
     public List<InstalledRelease> list() throws IOException, InterruptedException {
-        return new ReleaseLister(cache, places, pins, probe).read();
+        return new ReleaseLister(cache, searchPath, pins, probe).read();
     }
 
     private Optional<EtcdBinaries> search(EtcdVersion version, List<String> reasons)
             throws IOException, InterruptedException {
-        var configured = firstOf(places.configured(version), version, reasons);
+        var configured = firstOf(searchPath.configured(version), version, reasons);
         if (configured.isPresent()) {
             return configured;
         }
@@ -132,7 +132,7 @@ public final class EtcdReleases {
             return cached;
         }
         reasons.add("cache: no etcd %s in %s".formatted(version, cache.versions()));
-        var onPath = firstOf(places.onPath(), version, reasons);
+        var onPath = firstOf(searchPath.onPath(), version, reasons);
         if (onPath.isEmpty()) {
             reasons.add("PATH: no etcd " + version);
         }
@@ -168,7 +168,7 @@ public final class EtcdReleases {
     private EtcdBinaries fetch(EtcdVersion version, ReleaseProgress progress, List<String> reasons)
             throws IOException, InterruptedException {
         return cache.install(version, sources, progress, reasons)
-                .orElseThrow(() -> nowhere(version, reasons));
+                .orElseThrow(() -> notFound(version, reasons));
     }
 
     private static void refuseKnownBad(EtcdVersion version) {
@@ -177,34 +177,34 @@ public final class EtcdReleases {
                     throw new OperatorException(
                             Failure.REFUSED,
                             ErrorCode.ETCD_VERSION_DEFECTIVE,
-                            "etcd %s must not be run: %s".formatted(version, reason),
+                            "cannot install etcd %s: %s".formatted(version, reason),
                             "Nothing was installed or changed.",
-                            "choose a newer one, for example `quorate etcd install %s`"
+                            "quorate etcd install %s  # or another newer version"
                                     .formatted(version.newestKnownOfLine()));
                 });
     }
 
-    private OperatorException nowhere(EtcdVersion version, List<String> reasons) {
+    private OperatorException notFound(EtcdVersion version, List<String> reasons) {
         var platform = machine.platform();
         return new OperatorException(
                 Failure.NOT_FOUND,
                 ErrorCode.ETCD_NOT_FOUND,
-                "etcd %s for %s is not on this machine, and no source has it:%n  %s"
+                "cannot find or install etcd %s for %s:%n  %s"
                         .formatted(version, platform, String.join("%n  ".formatted(), reasons)),
                 "Nothing was installed or changed.",
-                "get %s on another machine, copy it here, and run `quorate etcd install %s --from FILE`"
+                "download %s on another machine and copy it here\nquorate etcd install %s --from FILE"
                         .formatted(OfficialArchive.archiveName(version, platform), version));
     }
 
-    private static OperatorException notThatRelease(
+    private static OperatorException invalidImport(
             EtcdVersion version, Path from, List<String> reasons) {
         return new OperatorException(
                 Failure.BAD_INPUT,
                 ErrorCode.ETCD_IMPORT_INVALID,
-                "%s is no release of etcd %s for this machine: %s"
+                "cannot import %s as etcd %s for this platform: %s"
                         .formatted(from, version, String.join("; ", reasons)),
                 "Nothing was installed or changed.",
-                "name the release archive of that version, or a directory with %s, in `quorate etcd install %s --from`"
+                "quorate etcd install %2$s --from PATH  # the release archive of that version, or a directory with %1$s"
                         .formatted(
                                 String.join(
                                         ", ",
@@ -223,7 +223,7 @@ public final class EtcdReleases {
                     ErrorCode.ETCD_DIGEST_INVALID,
                     "--sha256: " + e.getMessage(),
                     "Nothing was installed or changed.",
-                    "copy the digest from the release's SHA256SUMS",
+                    "copy the digest from the release's SHA256SUMS file",
                     e);
         }
     }

@@ -17,13 +17,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/// etcd built here from its Go modules, where a Go toolchain is on the `PATH`.
+/// Builds etcd from its Go modules, if a Go toolchain is on the `PATH`.
 ///
-/// A `go install` of a version fails, since etcd's modules have replace directives; a module of our
-/// own that requires the three does not. Go's checksum database vouches for the sources, so it
-/// stays on whatever the user's settings say.
+/// `go install` fails because etcd's modules have replace directives, so the build uses its own
+/// module that requires all three. Go's checksum database verifies the sources, and it is enabled
+/// regardless of the user's settings.
 final class GoModules implements BinarySource {
-    private static final Duration ASK_LIMIT = Duration.ofSeconds(20);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration TIDY_LIMIT = Duration.ofMinutes(10);
     private static final Duration BUILD_LIMIT = Duration.ofMinutes(20);
     private static final Pattern NOT_SERVED =
@@ -65,20 +65,18 @@ final class GoModules implements BinarySource {
         if (!version.restoresWithEtcdutl()) {
             throw new IOException("etcd before 3.5 cannot be built from its modules");
         }
-        var go =
-                machine.program("go")
-                        .orElseThrow(() -> new IOException("there is no go on the PATH"));
-        // Go takes every directory below a module for a part of it, so this one holds nothing else.
+        var go = machine.program("go").orElseThrow(() -> new IOException("go not found in PATH"));
+        // Go treats all subdirectories as part of a module, so the module gets its own directory.
         var module = Files.createDirectory(workspace.scratch().resolve("module"));
         var build = new Build(go, module, workspace.release(), environment(workspace.scratch()));
-        progress.phase("asking the Go module proxy for etcd " + version);
-        build.ask(version);
-        progress.phase("fetching etcd's Go modules");
+        progress.phase("Searching the Go module proxy for etcd " + version);
+        build.checkAvailable(version);
+        progress.phase("Downloading etcd's Go modules");
         Files.writeString(module.resolve("go.mod"), goMod(version));
         Files.writeString(module.resolve("tools.go"), TOOLS);
         build.run(TIDY_LIMIT, "mod", "tidy");
         for (var binary : EtcdBinary.of(version)) {
-            progress.phase("building %s %s".formatted(binary.fileName(), version));
+            progress.phase("Building %s %s".formatted(binary.fileName(), version));
             build.compile(binary);
         }
         return "go.etcd.io/etcd v%s, %s".formatted(version, build.toolchain());
@@ -112,23 +110,24 @@ final class GoModules implements BinarySource {
         if (environment.getOrDefault("GOSUMDB", "off").equals("off")) {
             environment.put("GOSUMDB", "sum.golang.org");
         }
-        // Set rather than removed: these can come from Go's own settings file too.
+        // Override these instead of unsetting them, because Go also reads them from its settings
+        // file.
         environment.put("GONOSUMDB", "none.invalid");
         environment.put("GOINSECURE", "none.invalid");
         if (machine.variable("HOME").isEmpty()) {
             environment.put("HOME", Files.createDirectory(scratch.resolve("home")).toString());
-            // Go makes its module cache read-only, and a scratch directory must be deletable.
+            // Go makes its module cache read-only, but the scratch directory must be deletable.
             environment.put("GOFLAGS", "-buildvcs=false -modcacherw");
         }
         return environment;
     }
 
     private record Build(Path go, Path module, Path release, Map<String, String> environment) {
-        /// Fails fast where the proxy cannot be reached or does not have the version: it serves
-        /// only the newer patches of each line.
-        void ask(EtcdVersion version) throws IOException, InterruptedException {
+        /// Fails fast if the proxy is unreachable or lacks the version. It serves only the newer
+        /// patch releases of each minor version.
+        void checkAvailable(EtcdVersion version) throws IOException, InterruptedException {
             var wanted = path(EtcdBinary.ETCD) + "@v" + version;
-            var result = start(ASK_LIMIT, "list", "-m", wanted);
+            var result = start(QUERY_TIMEOUT, "list", "-m", wanted);
             if (!result.succeeded()) {
                 throw new IOException(
                         NOT_SERVED.matcher(result.output()).find()
@@ -144,7 +143,7 @@ final class GoModules implements BinarySource {
         }
 
         String toolchain() throws IOException, InterruptedException {
-            return run(ASK_LIMIT, "env", "GOVERSION").lastLine();
+            return run(QUERY_TIMEOUT, "env", "GOVERSION").lastLine();
         }
 
         ExternalCommand.Result run(Duration limit, String... arguments)

@@ -17,13 +17,13 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
 
-/// Binaries that a person brings, in a release archive or a directory.
+/// Imports binaries from a release archive or directory that the operator provides.
 final class ImportedRelease implements BinarySource {
     private final Path from;
     private final @Nullable Sha256 expected;
 
-    /// @param expected of the archive, or of etcd itself when `from` is a directory; null when the
-    ///   person gave none
+    /// @param expected the digest of the archive, or of etcd if `from` is a directory; null skips
+    ///   the check
     ImportedRelease(Path from, @Nullable Sha256 expected) {
         this.from = from;
         this.expected = expected;
@@ -49,24 +49,24 @@ final class ImportedRelease implements BinarySource {
             throw new OperatorException(
                     Failure.NOT_FOUND,
                     ErrorCode.ETCD_IMPORT_MISSING,
-                    "%s is neither a file nor a directory".formatted(from),
+                    "%s is not a file or directory".formatted(from),
                     "Nothing was installed or changed.",
-                    "name the release archive (.tar.gz), or the directory that holds etcd, with"
-                            + " --from");
+                    "set --from to the release archive (.tar.gz) or to the directory that contains"
+                            + " etcd");
         }
-        // Copied first, so that what is checked is what is unpacked.
-        progress.phase("reading " + from);
+        // Copy first, so that the file cannot change between the check and unpacking.
+        progress.phase("Reading " + from);
         var archive = workspace.scratch().resolve("archive.tar.gz");
         Files.copy(from, archive);
         var found = check(archive, from);
-        progress.phase("unpacking " + from);
+        progress.phase("Unpacking " + from);
         ArchiveUnpacker.unpack(archive, workspace.release());
         return from + " sha256:" + found;
     }
 
     private String copy(EtcdVersion version, Path release, ReleaseProgress progress)
             throws IOException {
-        progress.phase("copying from " + from);
+        progress.phase("Copying from " + from);
         var directory = holder(version).orElse(from);
         for (var binary : EtcdBinary.of(version)) {
             var source = directory.resolve(binary.fileName());
@@ -83,7 +83,8 @@ final class ImportedRelease implements BinarySource {
         return directory.toString();
     }
 
-    /// The directory that holds etcd: the one that was named, or one in it named by the version.
+    /// Returns the directory that contains etcd: the given one, or its subdirectory named after the
+    /// version.
     Optional<Path> holder(EtcdVersion version) {
         return SearchPath.holders(from, version).findFirst();
     }
@@ -94,10 +95,10 @@ final class ImportedRelease implements BinarySource {
             throw new OperatorException(
                     Failure.MISMATCH,
                     ErrorCode.ETCD_IMPORT_CHANGED,
-                    "%s has SHA-256 %s, not %s as --sha256 says"
+                    "checksum mismatch: %s has SHA-256 %s, but --sha256 is %s"
                             .formatted(original, found, expected),
-                    "It was not unpacked or run, and nothing was installed or changed.",
-                    "get it again from where the digest comes from, or correct --sha256");
+                    "The file was not unpacked or run. Nothing was installed or changed.",
+                    "download the file again, or correct --sha256");
         }
         return found;
     }

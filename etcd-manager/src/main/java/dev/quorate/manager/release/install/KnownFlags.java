@@ -14,47 +14,48 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/// The flags that an etcd knows, as its own `--help` tells; remembered by its digest.
+/// Lists the flags that an etcd binary supports by parsing its `--help`. Results are cached by
+/// digest.
 public final class KnownFlags {
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
-    /// etcd indents a flag by two blanks and its description by four (etcdmain/help.go); the usage
-    /// at the top names `--config-file` only.
+    /// etcd indents a flag by two spaces and its description by four (etcdmain/help.go).
+    /// `--config-file` appears only in the usage at the top.
     private static final Pattern FLAG =
             Pattern.compile("^  (?:etcd )?--([a-z0-9][a-z0-9-]*)(?: .*)?$", Pattern.MULTILINE);
 
-    /// Flags that end etcd at once, so no member is run with them.
+    /// Flags that make etcd exit immediately, so they are invalid for a member.
     private static final Set<String> NOT_FOR_MEMBERS = Set.of("version", "help");
 
     private final Machine machine;
     private final Path directory;
 
-    /// @throws dev.quorate.OperatorException when there is no place for a cache
+    /// @throws dev.quorate.OperatorException if no cache directory can be determined
     public KnownFlags(Machine machine) {
         this.machine = machine;
         this.directory = ReleaseCache.rootOf(machine).resolve("flags");
     }
 
-    private record Remembered(int format, List<String> flags) {}
+    private record CachedFlags(int format, List<String> flags) {}
 
-    /// Names without the leading dashes, sorted.
+    /// Returns the sorted flag names without leading dashes.
     ///
-    /// @throws dev.quorate.OperatorException when the binary is not the one that was pinned
-    /// @throws IOException when it does not run or does not list its flags
+    /// @throws dev.quorate.OperatorException if the binary does not match its pinned digest
+    /// @throws IOException if it cannot be run or does not list its flags
     public Set<String> of(EtcdBinaries binaries) throws IOException, InterruptedException {
         var digest = binaries.digest(EtcdBinary.ETCD);
         var file = directory.resolve(digest + ".json");
-        var remembered = new RecordFile<>(file, Remembered.class).read();
-        if (remembered.isPresent()) {
-            return new TreeSet<>(remembered.get().flags);
+        var cached = new RecordFile<>(file, CachedFlags.class).read();
+        if (cached.isPresent()) {
+            return new TreeSet<>(cached.get().flags);
         }
-        var flags = ask(binaries.verified(EtcdBinary.ETCD), binaries.directory());
+        var flags = readFlags(binaries.verified(EtcdBinary.ETCD), binaries.directory());
         ReleaseCache.prepare(directory);
-        new RecordFile<>(file, Remembered.class).write(new Remembered(1, List.copyOf(flags)));
+        new RecordFile<>(file, CachedFlags.class).write(new CachedFlags(1, List.copyOf(flags)));
         return flags;
     }
 
-    private Set<String> ask(Path etcd, Path workingDirectory)
+    private Set<String> readFlags(Path etcd, Path workingDirectory)
             throws IOException, InterruptedException {
         var command =
                 new ExternalCommand(

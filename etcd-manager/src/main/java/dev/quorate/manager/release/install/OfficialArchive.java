@@ -16,7 +16,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.util.Set;
 
-/// etcd's own release archives, from the official place or a mirror of it.
+/// Downloads etcd's official release archives from GitHub or a mirror.
 final class OfficialArchive implements BinarySource {
     private static final String OFFICIAL = "https://github.com/etcd-io/etcd/releases/download";
     private static final String MIRROR = "QUORATE_ETCD_MIRROR";
@@ -48,29 +48,29 @@ final class OfficialArchive implements BinarySource {
     public String fetch(EtcdVersion version, Workspace workspace, ReleaseProgress progress)
             throws IOException, InterruptedException {
         if (machine.platform().os().equals("darwin")) {
-            throw new IOException("for macOS it is a zip archive, which is not read here");
+            throw new IOException("the macOS release is a zip archive, which is not supported");
         }
         var name = archiveName(version, machine.platform());
         var folder = base() + "/v" + version + "/";
-        progress.phase("asking %s for etcd %s".formatted(base(), version));
+        progress.phase("Searching %s for etcd %s".formatted(base(), version));
         var sums = URI.create(folder + "SHA256SUMS");
         var expected = expected(sums, name);
-        progress.phase("downloading " + name);
+        progress.phase("Downloading " + name);
         var archive = workspace.scratch().resolve(name);
         var address = URI.create(folder + name);
         var found = new Download(address, progress).to(archive, ARCHIVE_BYTES_MAX);
         if (!found.equals(expected)) {
-            // Going on to the next source would hide that somebody, or something, alters releases.
+            // Falling back to the next source would hide possible tampering.
             throw new OperatorException(
                     Failure.MISMATCH,
                     ErrorCode.ETCD_ARCHIVE_CHANGED,
-                    "%s has SHA-256 %s, but %s says %s".formatted(address, found, sums, expected),
-                    "It was not unpacked, and nothing was installed or changed.",
-                    ("repeat the command; if it fails again, do not trust %s: name another address"
-                                    + " with %s, or run `quorate etcd install %s --from FILE`")
+                    "checksum mismatch: %s has SHA-256 %s, but %s lists %s"
+                            .formatted(address, found, sums, expected),
+                    "The archive was not unpacked. Nothing was installed or changed.",
+                    "run the command again\nif it fails again, do not trust %s: set %s to another URL, or import the release:\nquorate etcd install %s --from FILE"
                             .formatted(base(), MIRROR, version));
         }
-        progress.phase("unpacking " + name);
+        progress.phase("Unpacking " + name);
         ArchiveUnpacker.unpack(archive, workspace.release());
         return address + " sha256:" + found;
     }
@@ -83,7 +83,7 @@ final class OfficialArchive implements BinarySource {
                 try {
                     return Sha256.parse(fields[0]);
                 } catch (IllegalArgumentException e) {
-                    throw new IOException("%s is damaged: %s".formatted(sums, e.getMessage()), e);
+                    throw new IOException("%s is corrupt: %s".formatted(sums, e.getMessage()), e);
                 }
             }
         }
@@ -102,18 +102,18 @@ final class OfficialArchive implements BinarySource {
                 return text.replaceFirst("/+$", "");
             }
         } catch (IllegalArgumentException e) {
-            throw notAnAddress(text, e);
+            throw invalidMirror(text, e);
         }
-        throw notAnAddress(text, null);
+        throw invalidMirror(text, null);
     }
 
-    private static OperatorException notAnAddress(String text, @Nullable Exception cause) {
+    private static OperatorException invalidMirror(String text, @Nullable Exception cause) {
         return new OperatorException(
                 Failure.BAD_INPUT,
                 ErrorCode.ETCD_MIRROR_INVALID,
-                "%s is '%s', which is not an https, http or file address".formatted(MIRROR, text),
+                "%s is '%s', which is not an https, http or file URL".formatted(MIRROR, text),
                 "Nothing was installed or changed.",
-                "set it to the folder that holds v3.6.16/, such as %s or file:///srv/etcd"
+                "set it to the directory that contains the release directories (v3.6.16/), such as %s or file:///srv/etcd"
                         .formatted(OFFICIAL),
                 cause);
     }

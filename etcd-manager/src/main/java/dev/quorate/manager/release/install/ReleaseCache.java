@@ -30,10 +30,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// The directory in which releases are installed: `etcd/VERSION/OS-ARCH/` with the binaries and
-/// `release.json`. A release is there whole or not at all.
+/// The directory of installed releases. `etcd/VERSION/OS-ARCH/` contains the binaries and
+/// `release.json`. Installation is atomic.
 final class ReleaseCache {
-    /// Marks what an interrupted installation left behind.
+    /// The prefix of the working directory of an unfinished installation.
     private static final String PARTIAL = ".partial-";
 
     private static final Duration LOCK_LIMIT = Duration.ofMinutes(45);
@@ -50,7 +50,7 @@ final class ReleaseCache {
         this.clock = clock;
     }
 
-    /// Where the cache of this machine's user lies.
+    /// Returns the current user's cache directory.
     static Path rootOf(Machine machine) {
         var chosen = machine.directories("QUORATE_CACHE");
         if (machine.variable("QUORATE_CACHE").isPresent()) {
@@ -58,10 +58,10 @@ final class ReleaseCache {
                 throw new OperatorException(
                         Failure.BAD_INPUT,
                         ErrorCode.ETCD_CACHE_INVALID,
-                        "QUORATE_CACHE is '%s', which is not one absolute directory"
+                        "QUORATE_CACHE is '%s', which is not a single absolute path"
                                 .formatted(machine.variable("QUORATE_CACHE").orElseThrow()),
                         "Nothing was installed or changed.",
-                        "set it to a directory such as /var/cache/quorate");
+                        "set QUORATE_CACHE to a directory such as /var/cache/quorate");
             }
             return chosen.getFirst();
         }
@@ -74,9 +74,10 @@ final class ReleaseCache {
                         new OperatorException(
                                 Failure.BAD_INPUT,
                                 ErrorCode.ETCD_CACHE_UNKNOWN,
-                                "HOME is not set, so there is no place to keep etcd's binaries",
+                                "cannot determine the cache directory for etcd binaries: HOME is"
+                                        + " not set",
                                 "Nothing was installed or changed.",
-                                "set QUORATE_CACHE to a directory that you can write"));
+                                "set QUORATE_CACHE to a writable directory"));
     }
 
     Path root() {
@@ -91,7 +92,7 @@ final class ReleaseCache {
         return ReleaseRecord.in(directoryOf(version), version, platform);
     }
 
-    /// What is installed, in the order of versions.
+    /// Lists the installed releases in version order.
     List<EtcdBinaries> all() throws IOException {
         if (!Files.isDirectory(versions())) {
             return List.of();
@@ -105,9 +106,10 @@ final class ReleaseCache {
         }
     }
 
-    /// Installs a version from the first source that has it, unless it is installed and unchanged.
+    /// Installs a version from the first source that provides it, unless it is already installed
+    /// and unmodified.
     ///
-    /// @param reasons takes why each source that was tried did not have it
+    /// @param reasons receives the error of each source that failed
     Optional<EtcdBinaries> install(
             EtcdVersion version,
             List<BinarySource> sources,
@@ -120,7 +122,7 @@ final class ReleaseCache {
         }
     }
 
-    /// As above, but what is installed gives way.
+    /// Installs a version from one source, replacing any installed binaries.
     Optional<EtcdBinaries> replace(
             EtcdVersion version,
             BinarySource source,
@@ -147,12 +149,12 @@ final class ReleaseCache {
                 directory.resolve("." + platform + ".lock"),
                 LOCK_LIMIT,
                 ErrorCode.ETCD_CACHE_BUSY,
-                () -> progress.phase("waiting for another installation of etcd " + version));
+                () -> progress.phase("Waiting for another installation of etcd " + version));
     }
 
-    /// Makes a directory of the cache.
+    /// Creates a directory in the cache.
     ///
-    /// @throws OperatorException when this user cannot write there
+    /// @throws OperatorException if this user cannot write to it
     static Path prepare(Path directory) {
         IOException cause = null;
         try {
@@ -164,11 +166,11 @@ final class ReleaseCache {
             throw new OperatorException(
                     Failure.HOST_ACCESS,
                     ErrorCode.ETCD_CACHE_UNUSABLE,
-                    "the cache directory %s cannot be written%s"
+                    "cannot write to the cache directory %s%s"
                             .formatted(
                                     directory, cause == null ? "" : ": " + IoErrorText.of(cause)),
                     "Nothing was installed or changed.",
-                    "name another directory with QUORATE_CACHE",
+                    "set QUORATE_CACHE to a writable directory",
                     cause);
         }
         return directory;
@@ -181,7 +183,7 @@ final class ReleaseCache {
             List<String> reasons)
             throws IOException, InterruptedException {
         var target = directoryOf(version);
-        // Nobody else works on this version while the lock is held: what is partial is left over.
+        // This process holds the version's lock, so any partial directory is a leftover.
         deleteLeftovers(versionDirectory(version));
         for (var source : sources) {
             var partial = target.resolveSibling(PARTIAL + platform);
@@ -227,8 +229,8 @@ final class ReleaseCache {
                     source.title()
                             + ": "
                             + problem.get()
-                                    .replace(workspace.release() + "/", "its ")
-                                    .replace(workspace.release().toString(), "it"));
+                                    .replace(workspace.release() + "/", "")
+                                    .replace(workspace.release().toString(), "the release"));
         } catch (IOException e) {
             reasons.add(source.title() + ": " + IoErrorText.of(e));
         }

@@ -17,13 +17,13 @@ import java.util.Optional;
 /// Lists the releases on this machine: configured directories, cache, `PATH`.
 final class ReleaseLister {
     private final ReleaseCache cache;
-    private final SearchPath places;
+    private final SearchPath searchPath;
     private final DigestPins pins;
     private final VersionProbe probe;
 
-    ReleaseLister(ReleaseCache cache, SearchPath places, DigestPins pins, VersionProbe probe) {
+    ReleaseLister(ReleaseCache cache, SearchPath searchPath, DigestPins pins, VersionProbe probe) {
         this.cache = cache;
-        this.places = places;
+        this.searchPath = searchPath;
         this.pins = pins;
         this.probe = probe;
     }
@@ -31,7 +31,7 @@ final class ReleaseLister {
     List<InstalledRelease> read() throws IOException, InterruptedException {
         var seen = BinaryInfoCache.load(cache.root());
         var releases = new ArrayList<InstalledRelease>();
-        for (var place : places.configured()) {
+        for (var place : searchPath.configured()) {
             outside(place, seen).ifPresent(releases::add);
         }
         for (var binaries : cache.all()) {
@@ -47,7 +47,7 @@ final class ReleaseLister {
                                 compare(now.digest(), Optional.of(binaries.digests()))));
             }
         }
-        for (var place : places.onPath()) {
+        for (var place : searchPath.onPath()) {
             outside(place, seen).ifPresent(releases::add);
         }
         seen.save();
@@ -68,7 +68,7 @@ final class ReleaseLister {
                             now.digest(),
                             compare(now.digest(), pins.of(realPath, now.version()))));
         } catch (IOException e) {
-            // What does not run here, or is another program of that name, is no release of etcd.
+            // Skip binaries that cannot run here, and other programs named etcd.
             return Optional.empty();
         }
     }

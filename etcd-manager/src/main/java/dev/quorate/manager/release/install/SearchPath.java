@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Directories outside the cache where binaries may lie.
+/// Finds the directories outside the cache that may contain etcd binaries.
 final class SearchPath {
     static final String CONFIGURED = "QUORATE_ETCD_BIN";
     static final String PATH = "PATH";
@@ -23,20 +23,20 @@ final class SearchPath {
         this.machine = machine;
     }
 
-    /// A directory that holds a program named etcd, of whatever version.
+    /// A directory that contains a program named etcd, of any version.
     record Place(ReleaseOrigin origin, Path directory) {
         Path etcd() {
             return directory.resolve(EtcdBinary.ETCD.fileName());
         }
 
-        /// The environment variable through which it was found.
+        /// Returns the environment variable that led to this directory.
         String variable() {
             return origin == ReleaseOrigin.CONFIGURED ? CONFIGURED : PATH;
         }
     }
 
-    /// Where a version may lie among the configured directories: in one itself, or in one of its
-    /// subdirectories that is named by the version.
+    /// Returns the candidates for a version: each configured directory, and its subdirectory named
+    /// after the version.
     List<Place> configured(EtcdVersion version) {
         return machine.directories(CONFIGURED).stream()
                 .flatMap(directory -> holders(directory, version))
@@ -46,12 +46,12 @@ final class SearchPath {
 
     List<Place> onPath() {
         return machine.directories(PATH).stream()
-                .filter(SearchPath::holdsEtcd)
+                .filter(SearchPath::containsEtcd)
                 .map(directory -> new Place(ReleaseOrigin.ON_PATH, directory))
                 .toList();
     }
 
-    /// All that lie in the configured directories or right below, of any version.
+    /// Returns all configured directories and their direct subdirectories that contain etcd.
     List<Place> configured() throws IOException {
         var places = new ArrayList<Place>();
         for (var directory : machine.directories(CONFIGURED)) {
@@ -60,7 +60,7 @@ final class SearchPath {
             }
             try (Stream<Path> children = Files.list(directory)) {
                 Stream.concat(Stream.of(directory), children.sorted())
-                        .filter(SearchPath::holdsEtcd)
+                        .filter(SearchPath::containsEtcd)
                         .forEach(holder -> places.add(new Place(ReleaseOrigin.CONFIGURED, holder)));
             }
         }
@@ -71,10 +71,10 @@ final class SearchPath {
         return Stream.concat(
                         Stream.of(directory),
                         Stream.of("" + version, "v" + version).map(directory::resolve))
-                .filter(SearchPath::holdsEtcd);
+                .filter(SearchPath::containsEtcd);
     }
 
-    private static boolean holdsEtcd(Path directory) {
+    private static boolean containsEtcd(Path directory) {
         return Files.isRegularFile(directory.resolve(EtcdBinary.ETCD.fileName()));
     }
 }

@@ -21,7 +21,7 @@ class ClientTlsTest {
     private static final Duration DEADLINE = Duration.ofSeconds(5);
 
     @Test
-    void aMissingFileIsNamed(@TempDir Path directory) {
+    void reportsMissingFile(@TempDir Path directory) {
         var tls = new ClientTls(directory.resolve("ca.pem"), directory, directory);
 
         assertThatThrownBy(tls::context)
@@ -32,16 +32,16 @@ class ClientTlsTest {
     }
 
     @Test
-    void aFileThatIsNoCertificateIsNamed(@TempDir Path directory) throws Exception {
-        var file = Files.writeString(directory.resolve("cert.pem"), "nothing of the kind");
+    void reportsInvalidCertificateFile(@TempDir Path directory) throws Exception {
+        var file = Files.writeString(directory.resolve("cert.pem"), "not a certificate");
 
         assertThatThrownBy(new ClientTls(file, file, file)::context)
                 .isInstanceOf(EtcdException.class)
-                .hasMessageStartingWith("cannot use %s with".formatted(file));
+                .hasMessageStartingWith("cannot use certificate %s with".formatted(file));
     }
 
     @Test
-    void withoutCertificatesAProbeIsAFactAndAChangeIsNotSent(@TempDir Path directory)
+    void failsProbeAndDoesNotSendChangeWithoutCertificates(@TempDir Path directory)
             throws Exception {
         var missing = directory.resolve("missing.pem");
         try (var etcd = new GrpcEtcd(new ClientTls(missing, missing, missing))) {

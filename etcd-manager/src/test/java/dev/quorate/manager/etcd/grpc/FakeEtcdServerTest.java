@@ -22,7 +22,7 @@ class FakeEtcdServerTest {
     private static final Duration DEADLINE = Duration.ofSeconds(10);
 
     @Test
-    void answersWhatEveryLookAsks(@TempDir Path directory) throws Exception {
+    void servesProbeAndMemberList(@TempDir Path directory) throws Exception {
         var life = Duration.ofDays(1);
         var now = Instant.now();
         var pki =

@@ -44,21 +44,21 @@ class GrpcFailuresTest {
         "UNAVAILABLE, Network closed for unknown reason, UNREACHABLE",
         "FAILED_PRECONDITION, etcdserver: rpc not supported for learner, OTHER",
     })
-    void theKindFollowsFromCodeAndWords(Status.Code code, String words, Kind expected) {
+    void classifiesByCodeAndErrorText(Status.Code code, String words, Kind expected) {
         assertThat(GrpcFailures.kind(code.toStatus().withDescription(words))).isEqualTo(expected);
     }
 
     @Test
-    void aRefusedConnectionIsNotAboutTrust() {
+    void classifiesRefusedConnectionAsUnreachable() {
         var problem =
                 of(new IOException("io exception", new ConnectException("Connection refused")));
 
         assertThat(problem.kind()).isEqualTo(Kind.UNREACHABLE);
-        assertThat(problem).hasMessage("10.0.0.1:2379: cannot be reached: Connection refused");
+        assertThat(problem).hasMessage("cannot reach 10.0.0.1:2379: Connection refused");
     }
 
     @Test
-    void aCertificateThatIsNotAcceptedIsAboutTrust() {
+    void classifiesRejectedCertificateAsUntrusted() {
         var handshake = new SSLHandshakeException("General OpenSslEngine problem");
         handshake.initCause(new CertificateExpiredException("NotAfter: yesterday"));
 
@@ -69,7 +69,7 @@ class GrpcFailuresTest {
     }
 
     @Test
-    void aMemberThatDiesDuringTheHandshakeIsNotAboutTrust() {
+    void doesNotClassifyInterruptedHandshakeAsUntrusted() {
         var closed =
                 new SSLHandshakeException(
                         "Connection closed while SSL/TLS handshake was in progress");
@@ -80,11 +80,11 @@ class GrpcFailuresTest {
     }
 
     @Test
-    void aMissedDeadlineNamesItsLength() {
+    void includesTimeoutInMessage() {
         var missed = new StatusException(Status.DEADLINE_EXCEEDED.withDescription("..."));
 
         assertThat(GrpcFailures.of(ENDPOINT, "status", DEADLINE, missed))
-                .hasMessage("10.0.0.1:2379: no answer to status within 2.5 s");
+                .hasMessage("10.0.0.1:2379: status timed out after 2.5s");
     }
 
     private static EtcdException of(Throwable cause) {

@@ -38,7 +38,7 @@ class MembershipErrorsTest {
         "PERMISSION_DENIED, permission denied, DENIED",
         "FAILED_PRECONDITION, user name not found, DENIED",
     })
-    void aRefusalIsKnownByItsWords(Status.Code code, String words, Refusal expected) {
+    void recognizesRefusalsByErrorText(Status.Code code, String words, Refusal expected) {
         var status = code.toStatus().withDescription("etcdserver: " + words);
 
         var outcome = outcome(status, true);
@@ -59,7 +59,7 @@ class MembershipErrorsTest {
         "UNKNOWN, something new",
         "FAILED_PRECONDITION, can only promote a learner member",
     })
-    void whatMayComeAfterTheProposalIsUnknown(Status.Code code, String words) {
+    void treatsErrorsThatCanFollowProposalAsUnknown(Status.Code code, String words) {
         var status = code.toStatus().withDescription("etcdserver: " + words);
 
         assertThat(outcome(status, true)).isInstanceOf(ChangeOutcome.Unknown.class);
@@ -76,12 +76,12 @@ class MembershipErrorsTest {
                 "UNKNOWN",
                 "DATA_LOSS"
             })
-    void aLostAnswerIsUnknown(Status.Code code) {
+    void treatsLostResponseAsUnknown(Status.Code code) {
         assertThat(outcome(code.toStatus(), true)).isInstanceOf(ChangeOutcome.Unknown.class);
     }
 
     @Test
-    void whatWasNeverSentChangedNothing() {
+    void treatsUnsentRequestAsRefused() {
         var refused =
                 Status.UNAVAILABLE
                         .withDescription("io exception")
@@ -91,7 +91,7 @@ class MembershipErrorsTest {
                 .isEqualTo(
                         new ChangeOutcome.Refused(
                                 Refusal.NOT_SENT,
-                                "10.0.0.1:2379: cannot be reached: Connection refused"));
+                                "cannot reach 10.0.0.1:2379: Connection refused"));
     }
 
     private static ChangeOutcome outcome(Status status, boolean sent) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 
 class ResponseMapperTest {
-    /// Above 2^63: negative when seen as signed.
+    /// Above 2^63, so negative as a signed long.
     private static final MemberId LARGE = MemberId.parse("ffb52c7a0274129c");
 
     private static final ResponseHeader HEADER =
@@ -29,7 +29,7 @@ class ResponseMapperTest {
                     .build();
 
     @Test
-    void aMemberWithoutLeaderSaysSo() {
+    void mapsStatusWithoutLeader() {
         var status = ResponseMapper.status(StatusResponse.newBuilder().setHeader(HEADER).build());
 
         assertThat(status.leader()).isEmpty();
@@ -38,7 +38,7 @@ class ResponseMapperTest {
     }
 
     @Test
-    void alarmsAreThoseOfTheMemberThatAnswers() {
+    void returnsOnlyAlarmsOfRespondingMember() {
         var status =
                 ResponseMapper.status(
                         StatusResponse.newBuilder()
@@ -52,9 +52,9 @@ class ResponseMapperTest {
         assertThat(ResponseMapper.alarms(status)).containsExactly("CORRUPT", "NOSPACE");
     }
 
-    /// Go's text form leaves out the id of nobody.
+    /// Go's text form omits a member ID of 0.
     @Test
-    void anAlarmOfNobodyConcernsEveryMember() {
+    void appliesAlarmWithoutMemberIdToEveryMember() {
         var status =
                 ResponseMapper.status(
                         StatusResponse.newBuilder()
@@ -68,7 +68,7 @@ class ResponseMapperTest {
     }
 
     @Test
-    void anAlarmOfAKindNotYetKnownIsShownByItsName() {
+    void keepsNameOfUnknownAlarmType() {
         var status =
                 ResponseMapper.status(
                         StatusResponse.newBuilder()
@@ -80,7 +80,7 @@ class ResponseMapperTest {
     }
 
     @Test
-    void aMemberThatNeverStartedHasNoName() {
+    void mapsUnstartedMemberWithoutName() {
         var answer =
                 MemberListResponse.newBuilder()
                         .setHeader(HEADER)
@@ -101,7 +101,7 @@ class ResponseMapperTest {
     }
 
     @Test
-    void aHashKeepsAll32Bits() {
+    void keepsAll32BitsOfHash() {
         var answer =
                 HashKVResponse.newBuilder()
                         .setHeader(HEADER)
@@ -116,7 +116,7 @@ class ResponseMapperTest {
     }
 
     @Test
-    void theNewestHashIsOfTheRevisionThatTheMemberHad() {
+    void usesHeaderRevisionForLatestHash() {
         var answer = HashKVResponse.newBuilder().setHeader(HEADER).build();
 
         assertThat(ResponseMapper.hash(answer, 0).revision()).isEqualTo(HEADER.getRevision());

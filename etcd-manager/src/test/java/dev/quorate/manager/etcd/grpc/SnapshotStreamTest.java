@@ -32,12 +32,12 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// A server that misbehaves in ways that a real etcd does not show on demand.
+/// Uses a fake server to produce failures that a real etcd cannot produce on demand.
 class SnapshotStreamTest {
     private static final Duration IDLE = Duration.ofSeconds(2);
     private static final int WAIT_SECONDS = 20;
 
-    private volatile Consumer<ServerCallStreamObserver<SnapshotResponse>> behaviour = _ -> {};
+    private volatile Consumer<ServerCallStreamObserver<SnapshotResponse>> behavior = _ -> {};
     private final CountDownLatch cancelled = new CountDownLatch(1);
     private Server server;
     private ManagedChannel channel;
@@ -56,11 +56,11 @@ class SnapshotStreamTest {
         public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> observer) {
             var responses = (ServerCallStreamObserver<SnapshotResponse>) observer;
             responses.setOnCancelHandler(cancelled::countDown);
-            behaviour.accept(responses);
+            behavior.accept(responses);
         }
     }
 
-    /// Also makes the first call, which waits for a connection: that is no silence of a server.
+    /// Also makes a first call, so that connection setup does not count as server idle time.
     @BeforeEach
     void start() throws Exception {
         server.start();
@@ -69,7 +69,7 @@ class SnapshotStreamTest {
                 NettyChannelBuilder.forAddress("127.0.0.1", server.getPort())
                         .usePlaintext()
                         .build();
-        behaviour =
+        behavior =
                 responses -> {
                     responses.onNext(message("abc", 0));
                     responses.onCompleted();
@@ -84,8 +84,8 @@ class SnapshotStreamTest {
     }
 
     @Test
-    void copiesAWholeStream() throws Exception {
-        behaviour =
+    void copiesCompleteStream() throws Exception {
+        behavior =
                 responses -> {
                     responses.onNext(message("abc", 2));
                     responses.onNext(message("de", 0));
@@ -99,8 +99,8 @@ class SnapshotStreamTest {
     }
 
     @Test
-    void refusesAStreamThatEndsEarly() {
-        behaviour =
+    void rejectsTruncatedStream() {
+        behavior =
                 responses -> {
                     responses.onNext(message("abc", 2));
                     responses.onCompleted();
@@ -108,12 +108,12 @@ class SnapshotStreamTest {
 
         assertThatThrownBy(() -> copy(OutputStream.nullOutputStream()))
                 .isInstanceOf(EtcdException.class)
-                .hasMessageContaining("ended after 3 bytes, before it was complete");
+                .hasMessageContaining("incomplete snapshot: the stream ended after 3 bytes");
     }
 
     @Test
-    void refusesAnEmptyStream() {
-        behaviour = StreamObserver::onCompleted;
+    void rejectsEmptyStream() {
+        behavior = StreamObserver::onCompleted;
 
         assertThatThrownBy(() -> copy(OutputStream.nullOutputStream()))
                 .isInstanceOf(EtcdException.class)
@@ -121,11 +121,11 @@ class SnapshotStreamTest {
     }
 
     @Test
-    void emptyMessagesAreNoProgress() {
-        behaviour =
+    void doesNotCountEmptyMessagesAsProgress() {
+        behavior =
                 responses -> {
                     responses.onNext(message("abc", 2));
-                    // Sends whenever the client can take more, for ever.
+                    // Keeps sending whenever the client is ready.
                     responses.setOnReadyHandler(() -> sendEmptyWhileReady(responses));
                     sendEmptyWhileReady(responses);
                 };
@@ -134,12 +134,12 @@ class SnapshotStreamTest {
                 .isInstanceOfSatisfying(
                         EtcdException.class,
                         e -> assertThat(e.kind()).isEqualTo(EtcdException.Kind.DEADLINE))
-                .hasMessageContaining("no more bytes of the snapshot for 2.0 s, after 3");
+                .hasMessageContaining("no data for 2s after 3 bytes");
     }
 
     @Test
-    void aSilentServerCostsOneIdleDeadlineAndIsToldToStop() throws Exception {
-        behaviour = responses -> responses.onNext(message("abc", 2));
+    void cancelsCallAfterIdleDeadline() throws Exception {
+        behavior = responses -> responses.onNext(message("abc", 2));
 
         assertThatThrownBy(() -> copy(OutputStream.nullOutputStream()))
                 .isInstanceOf(EtcdException.class)
@@ -148,8 +148,8 @@ class SnapshotStreamTest {
     }
 
     @Test
-    void aFailingSinkStopsTheServer() throws Exception {
-        behaviour = responses -> responses.onNext(message("abc", 2));
+    void cancelsCallWhenSinkFails() throws Exception {
+        behavior = responses -> responses.onNext(message("abc", 2));
         var full =
                 new OutputStream() {
                     @Override

@@ -21,11 +21,11 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.Random;
 
-/// The decoder against protobuf's own.
+/// Compares the decoder with the generated protobuf parser.
 final class WatchResponseDecoderTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void readsWhatProtobufReads(long seed) throws IOException {
+    void matchesProtobufParser(long seed) throws IOException {
         var random = new Random(seed);
         for (int i = 0; i < 200; i++) {
             var sent = answer(random);
@@ -110,7 +110,7 @@ final class WatchResponseDecoderTest {
     }
 
     @Test
-    void refusesWhatIsCutOffAnywhere() {
+    void rejectsResponseTruncatedAtAnyLength() {
         var whole =
                 WatchResponse.newBuilder()
                         .addEvents(
@@ -129,13 +129,13 @@ final class WatchResponseDecoderTest {
     }
 
     @Test
-    void refusesTheEndOfAGroupThatDidNotBegin() {
+    void rejectsUnmatchedEndGroupTag() {
         assertThatThrownBy(() -> WatchResponseDecoder.decode(new byte[] {(1 << 3) | 4}))
                 .isInstanceOf(InvalidProtocolBufferException.class);
     }
 
     @Test
-    void refusesAnEventWithoutAKey() {
+    void rejectsEventWithoutKey() {
         var empty = WatchResponse.newBuilder().addEvents(Event.getDefaultInstance()).build();
         assertThatThrownBy(() -> WatchResponseDecoder.decode(empty.toByteArray()))
                 .isInstanceOf(InvalidProtocolBufferException.class);

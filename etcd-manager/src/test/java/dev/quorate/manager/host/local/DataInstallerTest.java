@@ -28,7 +28,7 @@ class DataInstallerTest {
     }
 
     @Test
-    void movesPreparedDataIntoADirectoryThatIsNotThereYet() throws Exception {
+    void createsDataDirectoryAndMovesData() throws Exception {
         var prepared = prepared(scratch.resolve("tmp/member"));
 
         member.local.place(member.host, prepared);
@@ -38,7 +38,7 @@ class DataInstallerTest {
     }
 
     @Test
-    void isDoneWhenItWasDone() throws Exception {
+    void isIdempotent() throws Exception {
         var prepared = prepared(scratch.resolve("tmp/member"));
         member.local.place(member.host, prepared);
 
@@ -48,7 +48,7 @@ class DataInstallerTest {
     }
 
     @Test
-    void placesNothingOverData() throws Exception {
+    void refusesToOverwriteData() throws Exception {
         member.writeData();
         var prepared = prepared(scratch.resolve("tmp/member"));
 
@@ -62,7 +62,7 @@ class DataInstallerTest {
     }
 
     @Test
-    void placesNothingThatEtcdWouldTakeForEmpty() throws Exception {
+    void rejectsDirectoryWithoutWal() throws Exception {
         var prepared = Files.createDirectories(scratch.resolve("tmp/member"));
 
         assertThatThrownBy(() -> member.local.place(member.host, prepared))
@@ -72,7 +72,7 @@ class DataInstallerTest {
     }
 
     @Test
-    void copiesFromAnotherFileSystemAndFinishesWhatWasInterrupted() throws Exception {
+    void copiesFromOtherFileSystemAfterInterruptedCopy() throws Exception {
         Assumptions.assumeTrue(
                 Files.isWritable(MEMORY)
                         && !Files.getFileStore(MEMORY).equals(Files.getFileStore(scratch)));

@@ -16,7 +16,7 @@ class EtcdProcessesTest {
     @TempDir Path scratch;
 
     @Test
-    void endsMembersAndToolsThereAndNobodyWhoOnlyReadsAFile() throws Exception {
+    void killsOnlyEtcdAndToolsThatUseDirectory() throws Exception {
         var place = scratch.resolve("place");
         var data = Files.createDirectories(place.resolve("data"));
         var member = start("etcd", "--data-dir=" + data);
@@ -36,7 +36,7 @@ class EtcdProcessesTest {
         }
     }
 
-    /// A copy of the shell that waits for ever under this name.
+    /// Starts a copy of the shell under the given name. It blocks forever.
     private Process start(String program, String... arguments) throws IOException {
         var binary = scratch.resolve(program);
         if (!Files.exists(binary)) {

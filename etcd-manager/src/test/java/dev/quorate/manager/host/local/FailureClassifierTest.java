@@ -19,7 +19,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The logs are those of real etcds that were brought to fail in each way, cut to some lines.
+/// Uses excerpts from the logs of real etcd processes that were made to fail in each way.
 class FailureClassifierTest {
     private static final List<String> RECORDINGS =
             List.of("3.4.23", "3.4.23-zap", "3.5.35", "3.6.16", "3.7.3");
@@ -34,7 +34,7 @@ class FailureClassifierTest {
 
     @ParameterizedTest
     @MethodSource("recordings")
-    void tellsWhyEtcdEnded(Recording recording) {
+    void classifiesRecordedFailures(Recording recording) {
         var failure = FailureClassifier.classify(recording.log());
 
         assertThat(failure.cause()).as(failure.evidence()).isEqualTo(recording.cause());
@@ -45,7 +45,7 @@ class FailureClassifierTest {
 
     @ParameterizedTest
     @MethodSource("recordings")
-    void forgetsWhatAnEarlierRunHasSaid(Recording recording) {
+    void ignoresLinesFromEarlierRun(Recording recording) {
         var log = new ArrayList<>(recording.log());
         log.add("quorate start guard: starting m1");
         log.add("{\"level\":\"info\",\"msg\":\"serving\"}");
@@ -55,7 +55,7 @@ class FailureClassifierTest {
 
     @ParameterizedTest
     @MethodSource("recordings")
-    void reportsTheGuardWhenItWasTheLastToSpeak(Recording recording) {
+    void reportsGuardRefusalAtEndOfLog(Recording recording) {
         var log = new ArrayList<>(recording.log());
         log.add("quorate start guard: refused: DATA_LOST: the data of m1 is gone");
 
@@ -64,7 +64,7 @@ class FailureClassifierTest {
     }
 
     @Test
-    void hasARecordingOfEveryCauseThatEtcdGives() {
+    void hasRecordingForEveryEtcdCause() {
         var recorded = recordings().map(Recording::cause).collect(Collectors.toSet());
 
         assertThat(recorded)
@@ -72,7 +72,7 @@ class FailureClassifierTest {
     }
 
     @Test
-    void admitsThatItDoesNotKnow() {
+    void reportsUnrecognizedPanicAsUnknown() {
         var log = List.of("panic: something new", "", "goroutine 1 [running]:");
 
         assertThat(FailureClassifier.classify(log))
@@ -81,7 +81,7 @@ class FailureClassifierTest {
 
     /// Recorded from 3.7.3; protobuf-go puts a no-break space after the colon in some builds.
     @Test
-    void readsAProtobufErrorWithEitherSpace() {
+    void recognizesProtobufErrorWithEitherSpace() {
         for (var space : List.of(" ", "\u00a0")) {
             var line =
                     "{\"level\":\"fatal\",\"msg\":\"discovery failed\",\"error\":\"proto:"
@@ -93,13 +93,13 @@ class FailureClassifierTest {
     }
 
     @Test
-    void findsNothingInNothing() {
+    void reportsNoCauseForEmptyLog() {
         assertThat(FailureClassifier.classify(List.of()).cause()).isEqualTo(Cause.NONE);
     }
 
-    /// An etcd that repaired its log when it started and then served did not end from that.
+    /// A WAL repair at startup is not by itself a cause of exit.
     @Test
-    void doesNotTakeARepairForTheEnd() {
+    void doesNotTreatWalRepairAsFailure() {
         var log =
                 List.of(
                         "{\"level\":\"info\",\"msg\":\"repaired WAL\",\"error\":\"unexpected"
@@ -108,9 +108,9 @@ class FailureClassifierTest {
         assertThat(FailureClassifier.classify(log).cause()).isEqualTo(Cause.NONE);
     }
 
-    /// As after a power cut, weeks before.
+    /// The repair may have followed a power failure weeks earlier.
     @Test
-    void onlyWhoHasNotServedSinceItsRepairIsDamaged() {
+    void reportsCorruptionOnlyIfMemberNeverServedAfterWalRepair() {
         var repaired = "{\"level\":\"info\",\"msg\":\"repaired WAL\"}";
         var serves = "{\"level\":\"info\",\"msg\":\"ready to serve client requests\"}";
         var ended = "{\"level\":\"fatal\",\"msg\":\"failed to purge wal file\"}";

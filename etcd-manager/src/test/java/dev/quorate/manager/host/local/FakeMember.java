@@ -23,16 +23,16 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
-/// A member on this machine whose etcd is a copy of the shell: a real process with a real digest,
-/// which writes a log segment and then waits for ever, without any child.
+/// A local member whose etcd is a copy of the shell. It is a real process with a real digest that
+/// writes a WAL segment and then blocks forever, without child processes.
 ///
-/// Its directories have every character in their names that a shell could stumble over.
+/// Its directory names contain all kinds of shell metacharacters.
 public final class FakeMember implements AutoCloseable {
     static final Instant NOW = Instant.parse("2026-03-01T10:15:02Z");
     public static final Duration PATIENCE = Duration.ofSeconds(20);
     static final MemberId ID = MemberId.parse("8e9e05c52164694d");
 
-    /// Writes what etcd would, then blocks on a pipe that nobody writes to.
+    /// Writes a WAL segment, then blocks on an empty pipe.
     static final String SERVE =
             "d=${1#--data-dir=}; readlink /proc/$$/fd/0 >\"$d.stdin\"; mkdir -p \"$d/member/wal\";"
                 + " echo log >\"$d/member/wal/0.wal\"; rm -f \"$d.fifo\"; mkfifo \"$d.fifo\"; exec"
@@ -135,7 +135,7 @@ public final class FakeMember implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException(e.getMessage());
         }
-        // A shell that is killed at work leaves a child for a moment, which has inherited the lock.
+        // A killed shell may briefly leave a child that has inherited the lock.
         DirectoryLock.take(paths, "clean up").close();
     }
 }

@@ -14,8 +14,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// Where not even a record can be written, nothing that a member has left can be set aside, and
-/// nobody should wait for it.
+/// A full disk prevents quarantining, so it must be reported as read-only instead of blocking
+/// operations.
 class FullDiskTest {
     @TempDir private Path scratch;
     private FakeMember member;
@@ -24,7 +24,7 @@ class FullDiskTest {
     void mount() throws Exception {
         assumeTrue(
                 succeeds("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", scratch.toString()),
-                "only who may mount a file system can fill one");
+                "requires permission to mount a file system");
         member = new FakeMember(scratch);
         Files.createDirectories(member.paths.member());
         member.local.writeRecord(member.host, FakeMember.identity(IdentityRecord.State.JOINED));
@@ -39,7 +39,7 @@ class FullDiskTest {
     }
 
     @Test
-    void countsAsOneOnWhichNothingCanBeChanged() throws Exception {
+    void reportsFullDiskAsReadOnly() throws Exception {
         assertThat(member.local.inspect(member.host).readOnly()).isFalse();
         var filler = scratch.resolve("filler");
         fill(filler);

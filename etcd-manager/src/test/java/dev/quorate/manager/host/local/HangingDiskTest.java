@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Arrays;
 
-/// Whoever opens a pipe that nobody writes to hangs like one who reads from a dead disk.
+/// Simulates a hanging disk with a named pipe that has no writer.
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 class HangingDiskTest {
     private static final Duration MOMENT = Duration.ofMillis(200);
@@ -39,13 +39,13 @@ class HangingDiskTest {
     }
 
     @Test
-    void isAskedOnceUntilItAnswersAndHoldsNobodyUp() throws Exception {
+    void startsOnlyOneInspectionAndDoesNotBlockCallers() throws Exception {
         assertThat(member.local.inspect(member.host, MOMENT)).isEmpty();
-        var waiting = looking();
+        var waiting = blockedThreads();
 
         var again = new LocalHost(member.home, InstantSource.system());
-        assertThat(again.inspect(member.host, LONG)).as("without another wait").isEmpty();
-        assertThat(looking()).isEqualTo(waiting).isPositive();
+        assertThat(again.inspect(member.host, LONG)).as("returns without waiting again").isEmpty();
+        assertThat(blockedThreads()).isEqualTo(waiting).isPositive();
 
         answer();
         while (member.local.inspect(member.host, LONG).isEmpty()) {
@@ -53,10 +53,11 @@ class HangingDiskTest {
         }
     }
 
-    /// Threads that are at a disk now; none of them keeps the process from its end.
-    private static long looking() {
+    /// Counts the threads that are blocked on the disk. None of them prevents the process from
+    /// exiting.
+    private static long blockedThreads() {
         return Thread.getAllStackTraces().entrySet().stream()
-                .filter(thread -> thread.getKey().getName().startsWith("host-look-"))
+                .filter(thread -> thread.getKey().getName().startsWith("host-inspect-"))
                 .peek(thread -> assertThat(thread.getKey().isDaemon()).isTrue())
                 .filter(thread ->
                         Arrays.stream(thread.getValue())

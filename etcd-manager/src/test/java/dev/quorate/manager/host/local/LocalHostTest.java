@@ -41,7 +41,7 @@ class LocalHostTest {
     }
 
     @Test
-    void findsNothingWhereNothingWasEverDone() throws IOException {
+    void reportsNothingOnUnusedHost() throws IOException {
         var facts = member.local.inspect(member.host);
 
         assertThat(facts.record()).isEqualTo(new MemberRecord.Absent());
@@ -50,11 +50,11 @@ class LocalHostTest {
         assertThat(facts.data()).isEqualTo(HostFacts.Data.NONE);
         assertThat(facts.freeBytes()).isPositive();
         assertThat(facts.logTail()).isEmpty();
-        assertThat(member.paths.dataDir()).as("a look creates nothing").doesNotExist();
+        assertThat(member.paths.dataDir()).as("inspection creates no files").doesNotExist();
     }
 
     @Test
-    void tellsWholeDataFromPartsAndFromWhatCannotBeRead() throws IOException {
+    void distinguishesPresentPartialAndUnreadableData() throws IOException {
         assertDataIs(HostFacts.Data.NONE);
         Files.createDirectories(member.paths.dataDir().resolve("lost+found"));
         assertDataIs(HostFacts.Data.NONE);
@@ -67,7 +67,7 @@ class LocalHostTest {
     }
 
     @Test
-    void aRaftLogThatCannotBeReadIsNoLostHost() throws IOException {
+    void toleratesUnreadableWal() throws IOException {
         var wal = Files.createDirectories(member.paths.member().resolve("wal"));
         Files.createDirectories(member.paths.member().resolve("snap"));
         Files.createDirectory(wal.resolve("0000000000000001-0000000000000002.wal"));
@@ -76,7 +76,7 @@ class LocalHostTest {
     }
 
     @Test
-    void callsAFileInPlaceOfADirectoryUnreadable() throws IOException {
+    void reportsFileInPlaceOfDirectoryAsUnreadable() throws IOException {
         Files.writeString(member.paths.dataDir(), "");
         assertDataIs(HostFacts.Data.UNREADABLE);
         Files.delete(member.paths.dataDir());
@@ -85,9 +85,9 @@ class LocalHostTest {
         assertDataIs(HostFacts.Data.UNREADABLE);
     }
 
-    /// A link to itself fails like a dead disk: nothing says that there is no such file.
+    /// A symbolic link loop fails like a dead disk: the error is not "no such file".
     @Test
-    void takesNothingForLostWhereNobodyCanTellWhatIsThere() throws IOException {
+    void doesNotReportInaccessibleDataAsMissing() throws IOException {
         var dead = scratch.resolve("dead");
         Files.createSymbolicLink(dead, dead);
         var host = FakeMember.hostAt(dead.resolve("data"));
@@ -100,7 +100,7 @@ class LocalHostTest {
     }
 
     @Test
-    void tellsAnEmptyMountPointFromLostData() throws IOException {
+    void distinguishesEmptyMountPointFromLostData() throws IOException {
         member.local.writeRecord(member.host, FakeMember.identity(State.JOINED));
         assertThat(member.local.inspect(member.host).otherVolume()).isEmpty();
         var identity = member.local.inspect(member.host).identity().orElseThrow();
@@ -109,12 +109,12 @@ class LocalHostTest {
         IdentityFile.write(member.paths.identityRecord(), identity.on(0x811));
 
         assertThat(member.local.inspect(member.host).otherVolume())
-                .contains("lay on device 8:17 when prod-h1 joined", "is on");
+                .contains("was on device 8:17 when prod-h1 joined", "is now on device");
     }
 
-    /// Root may write wherever the disk lets anybody.
+    /// Root can write regardless of permissions.
     @Test
-    void tellsWhereNothingCanBeSetAside() throws IOException {
+    void reportsUnwritableDirectoryAsReadOnly() throws IOException {
         member.local.writeRecord(member.host, FakeMember.identity(State.JOINED));
         Files.createDirectory(member.paths.dataDir());
         assertThat(member.local.inspect(member.host).readOnly()).isFalse();
@@ -127,7 +127,7 @@ class LocalHostTest {
     }
 
     @Test
-    void tellsADiskThatExt4HasGivenUp() throws IOException {
+    void detectsExt4EmergencyReadOnly() throws IOException {
         var mounts = scratch.resolve("mountinfo");
         Files.writeString(
                 mounts,
@@ -141,27 +141,27 @@ class LocalHostTest {
     }
 
     @Test
-    void writesNoLatePermitOverAMemberThatHasJoined() throws Exception {
+    void refusesLatePermitOverJoinedMember() throws Exception {
         var permit = FakeMember.identity(State.PERMITTED);
         member.permitAndStart();
-        assertOccupied(permit, "a process works on");
+        assertOccupied(permit, "is in use by another process");
 
         member.local.stop(member.host, Duration.ZERO);
-        assertOccupied(permit, "there is data beside it");
+        assertOccupied(permit, "already contains data");
 
         Files.move(member.paths.member(), member.paths.dataDir().resolve("away"));
         member.local.writeRecord(member.host, FakeMember.identity(State.JOINED));
-        assertOccupied(permit, "prod-h1 has joined");
+        assertOccupied(permit, "prod-h1 has already joined");
         assertThat(member.local.inspect(member.host).identity().map(IdentityRecord::state))
                 .contains(State.JOINED);
     }
 
     @Test
-    void writesNoLateRecordOverThatOfAnotherMember() throws Exception {
+    void refusesToOverwriteRecordOfOtherMember() throws Exception {
         var ours = FakeMember.identity(State.JOINED);
         IdentityFile.write(member.paths.identityRecord(), named("prod-h9", State.STARTED));
 
-        assertOccupied(ours, "is that of prod-h9 by now");
+        assertOccupied(ours, "belongs to prod-h9");
     }
 
     private static IdentityRecord named(String name, State state) {
@@ -185,7 +185,7 @@ class LocalHostTest {
     }
 
     @Test
-    void reportsADamagedRecordAsAFact() throws IOException {
+    void reportsCorruptRecordWithoutThrowing() throws IOException {
         Files.writeString(member.paths.identityRecord(), "{}");
 
         assertThat(member.local.inspect(member.host).record())
@@ -193,7 +193,7 @@ class LocalHostTest {
     }
 
     @Test
-    void showsTheEndOfTheLogInPrintableLines() throws IOException {
+    void returnsLogTailWithoutControlCharacters() throws IOException {
         var lines = IntStream.rangeClosed(1, 30).mapToObj(n -> "line \u001b[3" + n + "m").toList();
         Files.write(member.paths.log(), lines);
 
@@ -206,7 +206,7 @@ class LocalHostTest {
     }
 
     @Test
-    void readsABoundedPartOfALargeLog() throws IOException {
+    void readsBoundedPartOfLargeLog() throws IOException {
         try (var file = new RandomAccessFile(member.paths.log().toFile(), "rw")) {
             file.setLength(1L << 30);
             file.seek(1L << 30);
@@ -217,7 +217,7 @@ class LocalHostTest {
     }
 
     @Test
-    void beginsANewLogWhenTheOldOneIsLarge() throws Exception {
+    void rotatesLargeLogAtStart() throws Exception {
         try (var file = new RandomAccessFile(member.paths.log().toFile(), "rw")) {
             file.setLength((64L << 20) + 1);
 
@@ -229,12 +229,12 @@ class LocalHostTest {
     }
 
     @Test
-    void shortensALargeLogWhileItsMemberWritesOn() throws Exception {
+    void rotatesLargeLogWhileMemberRuns() throws Exception {
         var log = member.paths.log();
         member.permitAndStart(
                 FakeMember.SERVE + "; echo \"$x\"; read x <&3; echo \"$x\"; read x <&3");
         member.local.shortenLog(member.host);
-        assertThat(member.paths.previousLog()).as("a small one is left alone").doesNotExist();
+        assertThat(member.paths.previousLog()).as("a small log is not rotated").doesNotExist();
         try (var file = new RandomAccessFile(log.toFile(), "rw")) {
             file.setLength(80L << 20);
         }
@@ -252,7 +252,7 @@ class LocalHostTest {
         }
     }
 
-    /// Has the member write a line to its log.
+    /// Makes the member write a line to its log.
     private void say(String line) throws IOException, InterruptedException {
         var log = member.paths.log();
         var before = Files.size(log);
@@ -267,7 +267,7 @@ class LocalHostTest {
     }
 
     @Test
-    void keepsTheStartGuardWholeInItsHome() throws Exception {
+    void rewritesModifiedStartGuardScript() throws Exception {
         member.permitAndStart();
         member.local.stop(member.host, FakeMember.PATIENCE);
         var script = onlyScript();
@@ -281,7 +281,7 @@ class LocalHostTest {
     }
 
     @Test
-    void takesOnlyNamesThatAShellCanCompare() {
+    void acceptsOnlyShellSafeNames() {
         for (var name : List.of("", "a b", "a\nb", "a\"b", "ä", "$x", "a/b", "x".repeat(129))) {
             assertThatThrownBy(() -> named(name)).isInstanceOf(IllegalArgumentException.class);
         }

@@ -42,21 +42,21 @@ class QuarantineTest {
     }
 
     @Test
-    void movesDataAndRecordInsideTheDataDirectory() throws Exception {
+    void movesDataAndRecordWithinDataDirectory() throws Exception {
         writeMember();
 
-        var aside = member.local.quarantine(member.host, "Replaced: disk gone!");
+        var quarantined = member.local.quarantine(member.host, "Replaced: disk gone!");
 
-        assertThat(aside)
+        assertThat(quarantined)
                 .contains(
                         member.paths
                                 .dataDir()
-                                .resolve("aside-20260301T101502Z-replaced-disk-gone"));
-        assertSetAside(aside);
+                                .resolve("quarantine-20260301T101502Z-replaced-disk-gone"));
+        assertQuarantined(quarantined);
         assertThat(member.local.asides(member.host))
                 .singleElement()
                 .satisfies(found -> {
-                    assertThat(found.path()).isEqualTo(aside.orElseThrow());
+                    assertThat(found.path()).isEqualTo(quarantined.orElseThrow());
                     assertThat(found.when()).isEqualTo(FakeMember.NOW);
                     assertThat(found.reason()).isEqualTo("replaced-disk-gone");
                     assertThat(found.record()).isEqualTo(joined());
@@ -68,7 +68,7 @@ class QuarantineTest {
     }
 
     @Test
-    void hasNothingToDoTwice() throws Exception {
+    void isIdempotent() throws Exception {
         writeMember();
         member.local.quarantine(member.host, "replaced");
 
@@ -78,8 +78,7 @@ class QuarantineTest {
 
     @ParameterizedTest
     @EnumSource
-    void isFinishedByTheNextCallWhereverItWasInterrupted(Quarantine.Step lastStep)
-            throws Exception {
+    void completesAfterInterruptionAtAnyStep(Quarantine.Step lastStep) throws Exception {
         writeMember();
         var interrupted =
                 new Quarantine(
@@ -96,45 +95,45 @@ class QuarantineTest {
 
         member.local.quarantine(member.host, "second");
 
-        var asides = member.local.asides(member.host);
-        assertThat(asides).hasSize(1);
-        assertThat(asides.getFirst().reason()).isEqualTo("first");
-        assertSetAside(Optional.of(asides.getFirst().path()));
+        var listed = member.local.asides(member.host);
+        assertThat(listed).hasSize(1);
+        assertThat(listed.getFirst().reason()).isEqualTo("first");
+        assertQuarantined(Optional.of(listed.getFirst().path()));
     }
 
     @Test
-    void keepsARecordWithoutData() throws Exception {
+    void quarantinesRecordWithoutData() throws Exception {
         member.local.writeRecord(member.host, FakeMember.identity(State.PERMITTED));
 
-        var aside = member.local.quarantine(member.host, "destroyed").orElseThrow();
+        var quarantined = member.local.quarantine(member.host, "destroyed").orElseThrow();
 
-        assertThat(aside.resolve("quorate.json")).exists();
+        assertThat(quarantined.resolve("quorate.json")).exists();
         assertThat(member.local.inspect(member.host).record()).isEqualTo(new MemberRecord.Absent());
     }
 
     @Test
-    void keepsDataWithoutARecord() throws Exception {
+    void quarantinesDataWithoutRecord() throws Exception {
         member.writeData();
 
-        var aside = member.local.quarantine(member.host, "found").orElseThrow();
+        var quarantined = member.local.quarantine(member.host, "found").orElseThrow();
 
-        assertThat(aside.resolve("member/wal/0.wal")).hasContent("log");
+        assertThat(quarantined.resolve("member/wal/0.wal")).hasContent("log");
     }
 
     @Test
-    void keepsADamagedRecordAsItIs() throws Exception {
+    void preservesCorruptRecord() throws Exception {
         member.writeData();
         Files.writeString(member.paths.identityRecord(), "what is this");
 
-        var aside = member.local.quarantine(member.host, "unknown").orElseThrow();
+        var quarantined = member.local.quarantine(member.host, "unknown").orElseThrow();
 
-        assertThat(aside.resolve("quorate.json")).hasContent("what is this");
+        assertThat(quarantined.resolve("quorate.json")).hasContent("what is this");
         assertThat(member.local.asides(member.host).getFirst().record())
                 .isInstanceOf(MemberRecord.Damaged.class);
     }
 
     @Test
-    void neverMixesDataOfTwoTimesInOneSecond() throws Exception {
+    void usesSeparateDirectoriesWithinOneSecond() throws Exception {
         for (var turn = 0; turn < 3; turn++) {
             writeMember();
             member.local.quarantine(member.host, "again");
@@ -145,9 +144,9 @@ class QuarantineTest {
                 .containsExactly("again", "again-2", "again-3");
     }
 
-    /// As of a dead disk, whose directory is seen and cannot be entered.
+    /// Simulates a failed disk, whose directory is visible but cannot be entered.
     @Test
-    void saysWhatCannotBeSetAsideAndHowToGoOnWithoutIt() throws Exception {
+    void reportsImmovableDataWithRemedy() throws Exception {
         var record = member.paths.identityRecord();
         Files.writeString(member.paths.dataDir(), "");
         IdentityFile.write(record, FakeMember.identity(State.STARTED));
@@ -159,14 +158,14 @@ class QuarantineTest {
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.HOST_NOT_WRITABLE);
         assertThat(refusal.problem())
-                .contains("cannot be set aside: ", "is no directory that can be read");
+                .contains("cannot quarantine the data in ", "is not a readable directory");
         assertThat(refusal.remedy())
                 .contains("mv '%1$s' '%1$s.lost'".formatted(record), "unmount it");
         assertThat(record).exists();
     }
 
     @Test
-    void refusesWhileTheMemberRuns() throws Exception {
+    void refusesWhileMemberRuns() throws Exception {
         member.permitAndStart();
 
         assertInUse(() -> member.local.quarantine(member.host, "replaced"));
@@ -176,7 +175,7 @@ class QuarantineTest {
     }
 
     @Test
-    void refusesWhileAnEtcdWithoutOurLockRuns() throws Exception {
+    void refusesWhileEtcdRunsWithoutLock() throws Exception {
         writeMember();
         var foreign =
                 new ProcessBuilder(
@@ -190,16 +189,16 @@ class QuarantineTest {
             assertThat(Await.until(FakeMember.PATIENCE, member::isRunning)).isTrue();
 
             assertThat(assertInUse(() -> member.local.quarantine(member.host, "replaced")))
-                    .isEqualTo("stop it first: quorate member stop prod-h1 -c prod");
+                    .isEqualTo("quorate member stop prod-h1 -c prod");
         } finally {
             foreign.destroyForcibly();
         }
     }
 
     @Test
-    void holdsOffAStartWhileItMoves() throws Exception {
+    void blocksStartWhileMovingData() throws Exception {
         writeMember();
-        var asides =
+        var quarantine =
                 new Quarantine(
                         InstantSource.fixed(FakeMember.NOW),
                         new ProcessTable(),
@@ -217,23 +216,23 @@ class QuarantineTest {
                             assertThat(refused.code()).isEqualTo(ErrorCode.ALREADY_RUNNING);
                         });
 
-        asides.setAside(member.paths, "replaced");
+        quarantine.setAside(member.paths, "replaced");
 
         assertThat(member.isRunning()).isFalse();
     }
 
     @Test
-    void deletesOnlyWhatWasSetAside() throws Exception {
+    void purgesOnlyQuarantinedData() throws Exception {
         writeMember();
-        var aside = member.local.quarantine(member.host, "replaced").orElseThrow();
+        var quarantined = member.local.quarantine(member.host, "replaced").orElseThrow();
         writeMember();
         var outside = Files.writeString(scratch.resolve("outside"), "precious");
-        Files.createSymbolicLink(aside.resolve("member/link"), outside);
-        Files.createSymbolicLink(aside.resolve("member/up"), scratch);
+        Files.createSymbolicLink(quarantined.resolve("member/link"), outside);
+        Files.createSymbolicLink(quarantined.resolve("member/up"), scratch);
 
-        member.local.purgeAside(member.host, aside.getFileName().toString());
+        member.local.purgeAside(member.host, quarantined.getFileName().toString());
 
-        assertThat(aside).doesNotExist();
+        assertThat(quarantined).doesNotExist();
         assertThat(outside).hasContent("precious");
         assertThat(member.paths.member().resolve("wal/0.wal")).hasContent("log");
     }
@@ -245,17 +244,18 @@ class QuarantineTest {
                 "",
                 ".",
                 "..",
-                "../data dir/aside-20260301T101502Z-x",
-                "aside-20260301T101502Z-x/../member",
-                "aside-20260301T101502Z-X",
-                "aside-20269901T101502Z-x",
-                "aside-20260301T101502Z-x",
+                "../data dir/quarantine-20260301T101502Z-x",
+                "quarantine-20260301T101502Z-x/../member",
+                "quarantine-20260301T101502Z-X",
+                "quarantine-20269901T101502Z-x",
+                "quarantine-20260301T101502Z-x",
                 "/etc"
             })
-    void deletesNothingByAnotherName(String name) throws Exception {
+    void refusesToPurgeOtherNames(String name) throws Exception {
         writeMember();
         Files.createSymbolicLink(
-                member.paths.dataDir().resolve("aside-20260301T101502Z-x"), member.paths.member());
+                member.paths.dataDir().resolve("quarantine-20260301T101502Z-x"),
+                member.paths.member());
 
         assertThatThrownBy(() -> member.local.purgeAside(member.host, name))
                 .isInstanceOfSatisfying(
@@ -266,39 +266,40 @@ class QuarantineTest {
     }
 
     @Test
-    void doesNotDeleteAsideDataThatSomebodyRunsEtcdOn() throws Exception {
+    void refusesToPurgeDataInUseByEtcd() throws Exception {
         writeMember();
-        var aside = member.local.quarantine(member.host, "replaced").orElseThrow();
+        var quarantined = member.local.quarantine(member.host, "replaced").orElseThrow();
         var etcd =
                 new ProcessBuilder(
                                 member.binary.toString(),
                                 "-c",
                                 "read x",
                                 "etcd",
-                                "--data-dir=" + aside)
+                                "--data-dir=" + quarantined)
                         .start();
         try {
             assertThat(
                             Await.until(
                                     FakeMember.PATIENCE,
-                                    () -> new ProcessTable().etcdOn(aside).isPresent()))
+                                    () -> new ProcessTable().etcdOn(quarantined).isPresent()))
                     .isTrue();
 
-            assertInUse(() -> member.local.purgeAside(member.host, aside.getFileName().toString()));
+            assertInUse(() ->
+                    member.local.purgeAside(member.host, quarantined.getFileName().toString()));
 
-            assertThat(aside.resolve("member/wal/0.wal")).exists();
+            assertThat(quarantined.resolve("member/wal/0.wal")).exists();
         } finally {
             etcd.destroyForcibly();
         }
     }
 
     @Test
-    void namesAnAsideAfterAnyReason() {
+    void derivesValidNameFromAnyReason() {
         var when = Instant.parse("2026-12-31T23:59:59.999Z");
 
         assertThat(QuarantineName.of(when, "  ../../Größe?  "))
-                .hasToString("aside-20261231T235959Z-gr-e");
-        assertThat(QuarantineName.of(when, "")).hasToString("aside-20261231T235959Z-unnamed");
+                .hasToString("quarantine-20261231T235959Z-gr-e");
+        assertThat(QuarantineName.of(when, "")).hasToString("quarantine-20261231T235959Z-unnamed");
         var longest = QuarantineName.of(when, "ab-".repeat(40));
         assertThat(longest.reason()).hasSizeLessThanOrEqualTo(40);
         assertThat(QuarantineName.parse(longest.toString()).orElseThrow().reason())
@@ -310,7 +311,7 @@ class QuarantineTest {
         member.local.writeRecord(member.host, FakeMember.identity(State.JOINED));
     }
 
-    /// As it was written: with the device that the data directory lies on.
+    /// Returns the record as written, including the device number.
     private MemberRecord.Present joined() throws IOException {
         var device = Device.of(member.paths.dataDir());
         return new MemberRecord.Present(FakeMember.identity(State.JOINED).on(device.number()));
@@ -319,18 +320,18 @@ class QuarantineTest {
     private boolean recordIsKeptAlways() throws IOException {
         return Files.exists(member.paths.identityRecord())
                 || member.local.asides(member.host).stream()
-                        .anyMatch(aside -> aside.record() instanceof MemberRecord.Present);
+                        .anyMatch(data -> data.record() instanceof MemberRecord.Present);
     }
 
-    private void assertSetAside(Optional<Path> aside) throws IOException {
-        assertThat(aside.orElseThrow().resolve("member/wal/0.wal")).hasContent("log");
-        assertThat(IdentityFile.read(aside.orElseThrow().resolve("quorate.json")))
+    private void assertQuarantined(Optional<Path> quarantined) throws IOException {
+        assertThat(quarantined.orElseThrow().resolve("member/wal/0.wal")).hasContent("log");
+        assertThat(IdentityFile.read(quarantined.orElseThrow().resolve("quorate.json")))
                 .isEqualTo(joined());
         assertThat(member.paths.member()).doesNotExist();
         assertThat(member.paths.identityRecord()).doesNotExist();
     }
 
-    /// @return what to do about it
+    /// @return the remedy
     private static String assertInUse(org.assertj.core.api.ThrowableAssert.ThrowingCallable call) {
         var refusal = catchThrowableOfType(OperatorException.class, call);
         assertThat(refusal).isNotNull();

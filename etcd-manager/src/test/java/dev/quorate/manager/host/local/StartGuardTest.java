@@ -43,7 +43,7 @@ class StartGuardTest {
     }
 
     @Test
-    void startsAPermittedMemberOnNothingAndUsesThePermitUp() throws Exception {
+    void startsPermittedMemberWithoutDataAndConsumesPermit() throws Exception {
         member.permitAndStart();
 
         assertThat(member.running().commandLine())
@@ -58,7 +58,7 @@ class StartGuardTest {
     }
 
     @Test
-    void doesNotStartASecondTimeOnAPermitThatWasUsed() throws Exception {
+    void refusesSecondStartOnUsedPermit() throws Exception {
         var permitted = FakeMember.identity(State.PERMITTED);
         member.local.writeRecord(member.host, permitted);
         member.local.start(member.host, member.order(permitted, "exit 0"));
@@ -70,7 +70,7 @@ class StartGuardTest {
 
     @ParameterizedTest
     @EnumSource(names = {"STARTED", "JOINED"})
-    void neverRunsAnIdWhoseDataIsGone(State state) throws Exception {
+    void refusesMemberWhoseDataIsLost(State state) throws Exception {
         member.local.writeRecord(member.host, FakeMember.identity(state));
         Files.createDirectories(member.paths.dataDir());
 
@@ -83,7 +83,7 @@ class StartGuardTest {
     }
 
     @Test
-    void neverRunsAMemberWhoseVolumeIsMissing() throws Exception {
+    void refusesMemberWhoseVolumeIsMissing() throws Exception {
         member.local.writeRecord(member.host, FakeMember.identity(State.JOINED));
 
         assertRefused(member.order(State.JOINED), ErrorCode.DATA_LOST);
@@ -92,7 +92,7 @@ class StartGuardTest {
     }
 
     @Test
-    void takesADirectoryWithoutALogSegmentForLost() throws Exception {
+    void treatsDirectoryWithoutWalSegmentAsLost() throws Exception {
         member.local.writeRecord(member.host, FakeMember.identity(State.JOINED));
         Files.createDirectories(member.paths.member().resolve("wal"));
         Files.writeString(member.paths.member().resolve("wal/0.tmp"), "");
@@ -102,7 +102,7 @@ class StartGuardTest {
 
     @ParameterizedTest
     @EnumSource(names = {"STARTED", "JOINED", "PLACED"})
-    void startsOnDataThatIsThere(State state) throws Exception {
+    void startsOnExistingData(State state) throws Exception {
         member.local.writeRecord(member.host, FakeMember.identity(state));
         member.writeData();
 
@@ -114,22 +114,7 @@ class StartGuardTest {
     }
 
     @Test
-    void startsWithARecordOfTheFirstFormat() throws Exception {
-        member.local.writeRecord(member.host, FakeMember.identity(State.JOINED));
-        var now = Files.readString(member.paths.identityRecord());
-        Files.writeString(
-                member.paths.identityRecord(),
-                now.replace("\"format\": 2", "\"format\": 1")
-                        .replaceFirst("  \"device\": .*\n", ""));
-        member.writeData();
-
-        member.local.start(member.host, member.order(State.JOINED));
-
-        assertThat(member.isRunning()).isTrue();
-    }
-
-    @Test
-    void doesNotUseAPermitForNothingWhenThereIsData() throws Exception {
+    void refusesFirstStartOnExistingData() throws Exception {
         member.local.writeRecord(member.host, FakeMember.identity(State.PERMITTED));
         member.writeData();
 
@@ -139,7 +124,7 @@ class StartGuardTest {
     }
 
     @Test
-    void doesNotStartARestoredMemberBeforeItsDataIsPlaced() throws Exception {
+    void refusesRestoredMemberBeforeDataIsInstalled() throws Exception {
         member.local.writeRecord(member.host, FakeMember.identity(State.PLACED));
         Files.createDirectories(member.paths.dataDir());
 
@@ -149,14 +134,14 @@ class StartGuardTest {
     }
 
     @Test
-    void refusesWithoutARecord() throws Exception {
+    void refusesWithoutRecord() throws Exception {
         member.writeData();
 
         assertRefused(member.order(State.JOINED), ErrorCode.RECORD_MISSING);
     }
 
     @Test
-    void refusesTheRecordOfAnotherInEveryField() throws Exception {
+    void refusesRecordThatDiffersInAnyField() throws Exception {
         member.writeData();
         var ours = FakeMember.identity(State.JOINED);
         for (var others :
@@ -173,7 +158,7 @@ class StartGuardTest {
     }
 
     @Test
-    void doesNotTakeTheDotOfANameForAnyCharacter() throws Exception {
+    void doesNotTreatDotInNameAsWildcard() throws Exception {
         member.writeData();
         member.local.writeRecord(
                 member.host, with("manager-1", "uid-1", "c1-7f3a", "prodxh1", FakeMember.ID));
@@ -187,13 +172,13 @@ class StartGuardTest {
     }
 
     @Test
-    void refusesARecordThatItDoesNotUnderstand() throws Exception {
+    void refusesUnreadableRecord() throws Exception {
         member.writeData();
         member.local.writeRecord(member.host, FakeMember.identity(State.JOINED));
         var good = Files.readString(member.paths.identityRecord());
         for (var bad :
                 List.of(
-                        good.replace("\"format\": 2", "\"format\": 3"),
+                        good.replace("\"format\": 1", "\"format\": 2"),
                         good.replace("JOINED", "LEFT"),
                         good.replace("  \"state\": \"JOINED\",\n", ""),
                         good.replace("  \"writtenAt\"", "  \"state\": \"PERMITTED\",\n  \"x\""))) {
@@ -204,7 +189,7 @@ class StartGuardTest {
     }
 
     @Test
-    void refusesABinaryThatIsNotTheOneThatWasPinned() throws Exception {
+    void refusesBinaryWithWrongDigest() throws Exception {
         member.local.writeRecord(member.host, FakeMember.identity(State.PERMITTED));
         var order = member.order(State.PERMITTED);
         Files.writeString(member.binary, "another");
@@ -217,7 +202,7 @@ class StartGuardTest {
     }
 
     @Test
-    void doesNotSpendThePermitOnABinaryThatCannotRun() throws Exception {
+    void keepsPermitWhenBinaryCannotRun() throws Exception {
         member.local.writeRecord(member.host, FakeMember.identity(State.PERMITTED));
         Files.write(member.binary, new byte[] {0x7f, 'E', 'L', 'F', 0, 0, 0});
 
@@ -232,7 +217,7 @@ class StartGuardTest {
     }
 
     @Test
-    void refusesASecondEtcdOnOneDirectoryWhileTheFirstLives() throws Exception {
+    void refusesSecondEtcdOnSameDirectory() throws Exception {
         member.permitAndStart();
         var first = member.running().pid();
         var guard = new StartGuard(member.home.resolve("guard"), new ProcessTable());
@@ -247,7 +232,7 @@ class StartGuardTest {
     }
 
     @Test
-    void freesTheLockWithTheProcessHoweverItEnds() throws Exception {
+    void releasesLockWhenProcessIsKilled() throws Exception {
         member.permitAndStart();
         var first = member.running().pid();
         ProcessHandle.of(first).orElseThrow().destroyForcibly();
@@ -259,7 +244,7 @@ class StartGuardTest {
     }
 
     @Test
-    void startsOneMemberWhenManyAskAtOnce() throws Exception {
+    void startsOneProcessForConcurrentRequests() throws Exception {
         member.local.writeRecord(member.host, FakeMember.identity(State.PERMITTED));
         var order = member.order(State.PERMITTED);
         var failures = new ArrayList<Throwable>();
@@ -285,7 +270,7 @@ class StartGuardTest {
     }
 
     @Test
-    void givesEtcdNothingOfTheManagersEnvironment() throws Exception {
+    void doesNotPassManagerEnvironmentToEtcd() throws Exception {
         member.permitAndStart();
 
         var environment =
@@ -296,7 +281,7 @@ class StartGuardTest {
     }
 
     @Test
-    void handsOnWhatEtcdWantsToHearWhereItIsNotSupported() {
+    void passesUnsupportedArchVariable() {
         var ours = Map.of("PATH", "/bin", "ETCD_NAME", "x", "ETCD_UNSUPPORTED_ARCH", "arm64");
 
         assertThat(StartGuard.environment(ours))
@@ -304,7 +289,7 @@ class StartGuardTest {
     }
 
     @Test
-    void detachesEtcdFromTerminalDirectoryAndPipes() throws Exception {
+    void detachesEtcdFromTerminalWorkingDirectoryAndPipes() throws Exception {
         member.permitAndStart();
         var process = Path.of("/proc/" + member.running().pid());
 
@@ -320,7 +305,7 @@ class StartGuardTest {
     }
 
     @Test
-    void reportsAnEtcdThatEndsAtOnceAsStartedAndShowsItsLog() throws Exception {
+    void treatsImmediateExitAsStartedAndReportsLog() throws Exception {
         member.local.writeRecord(member.host, FakeMember.identity(State.PERMITTED));
 
         member.local.start(
@@ -382,7 +367,7 @@ class StartGuardTest {
     }
 
     @Test
-    void isSeenAsTheMemberThatItBecomes() {
+    void reportsGuardAsEtcdProcess() {
         var guard =
                 new ProcessTable.Entry(
                         7,

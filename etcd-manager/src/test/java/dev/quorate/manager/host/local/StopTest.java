@@ -35,7 +35,7 @@ class StopTest {
     }
 
     @Test
-    void endsTheMemberAndNothingWhenNoneRuns() throws Exception {
+    void stopsMemberAndIsIdempotent() throws Exception {
         member.permitAndStart();
 
         member.local.stop(member.host, FakeMember.PATIENCE);
@@ -46,7 +46,7 @@ class StopTest {
     }
 
     @Test
-    void killsAMemberThatDoesNotListen() throws Exception {
+    void killsMemberThatIgnoresSigterm() throws Exception {
         member.permitAndStart(FakeMember.IGNORE_TERM);
 
         member.local.stop(member.host, Duration.ofMillis(200));
@@ -55,51 +55,51 @@ class StopTest {
     }
 
     @Test
-    void killsAMemberThatIsFrozen() throws Exception {
+    void killsFrozenMember() throws Exception {
         member.permitAndStart();
         var pid = Long.toString(member.running().pid());
         assertThat(new ProcessBuilder("kill", "-STOP", pid).start().waitFor()).isZero();
-        assertThat(member.isRunning()).as("a frozen process is a process").isTrue();
+        assertThat(member.isRunning()).as("a frozen process counts as running").isTrue();
 
         member.local.stop(member.host, Duration.ofMillis(200));
 
         assertThat(member.isRunning()).isFalse();
     }
 
-    /// The pid was given to somebody else since: same pid, another start time.
+    /// The PID was reused: it is the same, but the start time differs.
     @Test
-    void sparesAStrangerWhomAStalePidFileNames() throws Exception {
-        var stranger = new ProcessBuilder("sleep", "600").start();
+    void sparesUnrelatedProcessInStalePidFile() throws Exception {
+        var unrelated = new ProcessBuilder("sleep", "600").start();
         try {
-            writePidFile(stranger.pid(), 1);
+            writePidFile(unrelated.pid(), 1);
 
             assertThat(member.isRunning()).isFalse();
             member.local.stop(member.host, Duration.ZERO);
 
-            assertThat(stranger.isAlive()).isTrue();
+            assertThat(unrelated.isAlive()).isTrue();
         } finally {
-            stranger.destroyForcibly();
+            unrelated.destroyForcibly();
         }
     }
 
-    /// Even a pid file that is right about pid, start time and boot does not make an etcd of it.
+    /// A process is not a member just because its PID, start time and boot ID match the PID file.
     @Test
-    void sparesAStrangerWhomThePidFileNamesExactly() throws Exception {
-        var stranger = new ProcessBuilder("sleep", "600").start();
+    void sparesUnrelatedProcessThatMatchesPidFile() throws Exception {
+        var unrelated = new ProcessBuilder("sleep", "600").start();
         try {
-            writePidFile(stranger.pid(), startTicks(stranger.pid()));
+            writePidFile(unrelated.pid(), startTicks(unrelated.pid()));
 
             assertThat(member.isRunning()).isFalse();
             member.local.stop(member.host, Duration.ZERO);
 
-            assertThat(stranger.isAlive()).isTrue();
+            assertThat(unrelated.isAlive()).isTrue();
         } finally {
-            stranger.destroyForcibly();
+            unrelated.destroyForcibly();
         }
     }
 
     @Test
-    void sparesTheEtcdOfAnotherDirectory() throws Exception {
+    void sparesEtcdOnOtherDirectory() throws Exception {
         try (var other = new FakeMember(scratch.resolve("other"))) {
             other.permitAndStart();
             var pid = other.running().pid();
@@ -111,9 +111,9 @@ class StopTest {
         }
     }
 
-    /// As in a container, which has files of its own under the same path.
+    /// Simulates a container, which has different files at the same path.
     @Test
-    void sparesAnEtcdThatFindsAnotherDirectoryUnderThePath() throws Exception {
+    void sparesEtcdInOtherMountNamespace() throws Exception {
         var other = Files.createDirectories(scratch.resolve("other"));
         Files.createDirectories(member.paths.dataDir());
         var contained =
@@ -123,8 +123,8 @@ class StopTest {
                                 "--mount",
                                 "sh",
                                 "-c",
-                                "mount --bind \"$1\" \"$2\" && echo mounted && exec \"$3\" -c"
-                                        + " 'echo serving; read x' etcd \"--data-dir=$2\"",
+                                "mount --bind \"$1\" \"$2\" && echo mounted && exec \"$3\" -c 'echo"
+                                        + " serving; read x' etcd \"--data-dir=$2\"",
                                 "sh",
                                 other.toString(),
                                 member.paths.dataDir().toString(),
@@ -132,7 +132,7 @@ class StopTest {
                         .start();
         try {
             var output = contained.inputReader();
-            assumeThat(output.readLine()).as("may mount here").isEqualTo("mounted");
+            assumeThat(output.readLine()).as("permission to mount").isEqualTo("mounted");
             assertThat(output.readLine()).isEqualTo("serving");
 
             assertThat(member.isRunning()).isFalse();
@@ -145,7 +145,7 @@ class StopTest {
     }
 
     @Test
-    void findsAMemberWhoseDirectoryIsGone() throws Exception {
+    void findsMemberWhoseDirectoryWasDeleted() throws Exception {
         member.permitAndStart();
         DurableFiles.deleteTree(member.paths.dataDir());
 
@@ -153,7 +153,7 @@ class StopTest {
     }
 
     @Test
-    void sparesAToolThatWorksOnTheDirectory() throws Exception {
+    void sparesEtcdToolOnSameDirectory() throws Exception {
         var tool = member.binary.resolveSibling("etcdutl");
         Files.copy(member.binary, tool);
         var process =
@@ -175,7 +175,7 @@ class StopTest {
     }
 
     @Test
-    void findsAnOrphanWithoutItsPidFile() throws Exception {
+    void findsOrphanWithoutPidFile() throws Exception {
         member.permitAndStart();
         var pid = member.running().pid();
         Files.delete(member.paths.pidFile());
@@ -187,7 +187,7 @@ class StopTest {
     }
 
     @Test
-    void findsAnOrphanBehindAStalePidFile() throws Exception {
+    void findsOrphanDespiteStalePidFile() throws Exception {
         member.permitAndStart();
         var pid = member.running().pid();
         for (var text :
@@ -199,14 +199,14 @@ class StopTest {
     }
 
     @Test
-    void countsAZombieAsNone() throws Exception {
-        // A parent that never waits for its child, whose command line is a member's.
+    void ignoresZombie() throws Exception {
+        // The parent never reaps its child, which has a member's command line.
         var parent =
                 new ProcessBuilder(
                                 "sh",
                                 "-c",
-                                "\"$1\" -c 'kill -STOP $$' etcd \"--data-dir=$2\" &"
-                                        + " echo $!; exec sleep 600",
+                                "\"$1\" -c 'kill -STOP $$' etcd \"--data-dir=$2\" & echo $!; exec"
+                                        + " sleep 600",
                                 "sh",
                                 member.binary.toString(),
                                 member.paths.dataDir().toString())
@@ -234,7 +234,7 @@ class StopTest {
     }
 
     @Test
-    void readsTheDataDirectoryOfAnyForm() {
+    void parsesAllFormsOfDataDirFlag() {
         assertThat(ProcessTable.dataDirArgument(List.of("etcd", "--data-dir=/a b")))
                 .contains("/a b");
         assertThat(ProcessTable.dataDirArgument(List.of("etcd", "-data-dir", "/a"))).contains("/a");
@@ -247,7 +247,7 @@ class StopTest {
     }
 
     @Test
-    void findsAnEtcdThatNamesTheDirectoryRelatively() throws Exception {
+    void findsEtcdWithRelativeDataDir() throws Exception {
         Files.createDirectories(member.paths.dataDir());
         var process =
                 new ProcessBuilder(

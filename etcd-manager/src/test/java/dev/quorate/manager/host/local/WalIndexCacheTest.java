@@ -26,7 +26,7 @@ class WalIndexCacheTest {
     }
 
     @Test
-    void readsALogOnceForAsLongAsItStays() throws IOException {
+    void readsUnchangedWalOnce() throws IOException {
         var first = write(0, 3);
         assertThat(logs.lastIndex(wal)).hasValue(3);
         assertThat(logs.lastIndex(wal)).hasValue(3);
@@ -40,7 +40,7 @@ class WalIndexCacheTest {
     }
 
     @Test
-    void knowsNothingOfADirectoryWithoutSegments() throws IOException {
+    void returnsEmptyWithoutSegments() throws IOException {
         assertThat(logs.lastIndex(wal)).isEmpty();
     }
 }

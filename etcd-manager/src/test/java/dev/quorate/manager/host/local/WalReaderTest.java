@@ -27,14 +27,14 @@ class WalReaderTest {
     @TempDir Path wal;
 
     @Test
-    void tellsTheLastEntryOfTheOnlySegment() throws IOException {
+    void returnsLastIndexOfSingleSegment() throws IOException {
         write(0, 0, record(METADATA, new byte[19]), entry(1, 40), entry(2, 9_000), state(2));
 
         assertThat(WalReader.lastIndex(wal)).hasValue(2);
     }
 
     @Test
-    void countsWhatTheNewestSegmentIsCalledAfterWhileItHoldsNothing() throws IOException {
+    void usesSegmentNameWhenNewestSegmentHasNoEntries() throws IOException {
         write(0, 0, entry(1, 3), entry(500, 3));
         write(1, 501, record(METADATA, new byte[19]), state(500));
 
@@ -42,28 +42,28 @@ class WalReaderTest {
     }
 
     @Test
-    void believesTheEntryThatWasWrittenOverAnother() throws IOException {
+    void usesIndexOfOverwritingEntry() throws IOException {
         write(0, 0, entry(7, 1), entry(8, 1), entry(9, 1), entry(8, 1));
 
         assertThat(WalReader.lastIndex(wal)).hasValue(8);
     }
 
     @Test
-    void countsASnapshotThatReplacedWhatWasMissing() throws IOException {
+    void usesIndexOfNewerSnapshot() throws IOException {
         write(0, 0, entry(7, 1), snapshot(9_000), state(9_000));
 
         assertThat(WalReader.lastIndex(wal)).hasValue(9_000);
     }
 
     @Test
-    void anOlderSnapshotTakesNothingBack() throws IOException {
+    void ignoresOlderSnapshot() throws IOException {
         write(0, 0, entry(7, 1), entry(8, 1), snapshot(5));
 
         assertThat(WalReader.lastIndex(wal)).hasValue(8);
     }
 
     @Test
-    void endsWhereATornRecordBegins() throws IOException {
+    void stopsAtTornRecord() throws IOException {
         var whole = bytes(entry(1, 100), entry(2, 100), entry(3, 100));
         for (var length = whole.length - 100; length < whole.length; length++) {
             Files.write(segment(0, 0), Arrays.copyOf(whole, length));
@@ -75,14 +75,14 @@ class WalReaderTest {
     }
 
     @Test
-    void knowsNothingOfADirectoryWithoutSegments() throws IOException {
+    void returnsEmptyWithoutSegments() throws IOException {
         assertThat(WalReader.lastIndex(wal)).isEqualTo(OptionalLong.empty());
         Files.writeString(wal.resolve("0.wal"), "log");
         assertThat(WalReader.lastIndex(wal)).isEqualTo(OptionalLong.empty());
     }
 
     @Test
-    void throwsNothingWhateverBytesItFinds() throws IOException {
+    void neverThrowsOnRandomBytes() throws IOException {
         var random = new Random(20_261_124);
         for (var round = 0; round < 2_000; round++) {
             var bytes = new byte[random.nextInt(400)];
@@ -95,7 +95,7 @@ class WalReaderTest {
     }
 
     @Test
-    void tellsWhoseItIs() throws IOException {
+    void readsMemberAndClusterId() throws IOException {
         var crc = record(4, new byte[0]);
         var metadata = new ByteArrayOutputStream();
         metadata.write(0x08);
@@ -115,7 +115,7 @@ class WalReaderTest {
         return wal.resolve("%016x-%016x.wal".formatted(number, first));
     }
 
-    /// As etcd does: the frames, then zeros up to the size that it has reserved.
+    /// Writes a segment as etcd does: the frames, then zeros up to the preallocated size.
     private void write(long number, long first, byte[]... frames) throws IOException {
         var content = bytes(frames);
         Files.write(segment(number, first), Arrays.copyOf(content, content.length + 65_536));

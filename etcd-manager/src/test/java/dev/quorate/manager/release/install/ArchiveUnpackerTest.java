@@ -33,7 +33,7 @@ class ArchiveUnpackerTest {
     }
 
     @Test
-    void takesTheBinariesAndNothingElse() throws IOException {
+    void extractsOnlyBinaries() throws IOException {
         unpack(Bench.archive("3.6.16"));
 
         assertThat(unpacked()).containsExactly("etcd", "etcdctl", "etcdutl");
@@ -55,7 +55,7 @@ class ArchiveUnpackerTest {
                 "./../etcd",
                 "//etcd"
             })
-    void passesOverABinaryAtAPlaceWhereNoReleaseHasIt(String name) throws IOException {
+    void skipsBinaryAtUnexpectedPath(String name) throws IOException {
         unpack(new TarWriter().file(name, "planted").gzipped());
 
         assertThat(unpacked()).isEmpty();
@@ -64,14 +64,14 @@ class ArchiveUnpackerTest {
 
     @ParameterizedTest
     @ValueSource(chars = {'1', '2', '3', '5', '6', 'x'})
-    void passesOverWhatIsNoRegularFile(char type) throws IOException {
+    void skipsNonRegularFiles(char type) throws IOException {
         unpack(new TarWriter().link("etcd", type, "/bin/sh").file("etcdctl", "text").gzipped());
 
         assertThat(unpacked()).containsExactly("etcdctl");
     }
 
     @Test
-    void doesNotWriteThroughALinkThatAnEarlierEntryPlanted() throws IOException {
+    void doesNotWriteThroughLinkFromEarlierEntry() throws IOException {
         var victim = Files.writeString(directory.resolve("victim"), "untouched");
 
         unpack(
@@ -85,7 +85,7 @@ class ArchiveUnpackerTest {
     }
 
     @Test
-    void refusesABinaryThatComesTwice() {
+    void rejectsDuplicateBinary() {
         assertThatIOException()
                 .isThrownBy(() ->
                         unpack(new TarWriter().file("etcd", "a").file("x/etcd", "b").gzipped()))
@@ -93,7 +93,7 @@ class ArchiveUnpackerTest {
     }
 
     @Test
-    void refusesWhatWouldFillTheDisk() {
+    void rejectsOversizedContent() {
         var binary = new TarWriter().entry("etcd", '0', "", 300L << 20, "");
         var padding = new TarWriter().entry("padding", '0', "", 2L << 30, "");
 
@@ -106,7 +106,7 @@ class ArchiveUnpackerTest {
     }
 
     @Test
-    void refusesAnArchiveOfCountlessEntries() {
+    void rejectsTooManyEntries() {
         var tar = new TarWriter();
         for (int i = 0; i < 10_001; i++) {
             tar.directory("d");
@@ -118,7 +118,7 @@ class ArchiveUnpackerTest {
     }
 
     @Test
-    void refusesAnArchiveCutShortAnywhere() throws IOException {
+    void rejectsArchiveTruncatedAtAnyLength() throws IOException {
         var whole = Bench.archive("3.6.16");
 
         for (int length = 0; length < whole.length; length++) {
@@ -128,7 +128,7 @@ class ArchiveUnpackerTest {
     }
 
     @Test
-    void refusesWhatIsNoArchive() {
+    void rejectsOtherFileFormats() {
         assertThatIOException()
                 .isThrownBy(() ->
                         unpack("PK\003\004 a zip archive".getBytes(StandardCharsets.US_ASCII)))

@@ -26,7 +26,7 @@ class CachePlaceTest {
     }
 
     @Test
-    void isTheChosenDirectoryElseTheUsersElseTheSystems() {
+    void prefersConfiguredThenUserThenSystemDirectory() {
         bench.as("root");
         assertThat(root()).isEqualTo(Path.of("/var/cache/quorate"));
 
@@ -41,7 +41,7 @@ class CachePlaceTest {
     }
 
     @Test
-    void isNotGuessedForAUserWithoutAHome() {
+    void failsForUserWithoutHome() {
         var refusal = catchThrowableOfType(OperatorException.class, this::root);
 
         assertThat(refusal.failure()).isEqualTo(Failure.BAD_INPUT);
@@ -49,7 +49,7 @@ class CachePlaceTest {
     }
 
     @Test
-    void isNotARelativeDirectory() {
+    void rejectsRelativeDirectory() {
         bench.with("QUORATE_CACHE", "cache");
 
         var refusal = catchThrowableOfType(OperatorException.class, this::root);
@@ -58,7 +58,7 @@ class CachePlaceTest {
     }
 
     @Test
-    void isNamedWhenItCannotBeWritten() throws IOException {
+    void reportsUnwritableDirectory() throws IOException {
         bench.with("QUORATE_CACHE", bench.path().resolve("file/cache"));
         bench.program("file", "");
 

@@ -16,7 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// apt and dpkg are played by scripts.
+/// Uses scripts in place of apt and dpkg.
 class DebianPackagesTest {
     private static final EtcdVersion WANTED = EtcdVersion.parse("3.4.23");
     private static final String OFFERS =
@@ -55,7 +55,7 @@ class DebianPackagesTest {
     }
 
     @Test
-    void unpacksThePackagesWhoseUpstreamVersionIsTheWantedOne() throws Exception {
+    void unpacksPackagesWithRequestedUpstreamVersion() throws Exception {
         offers(OFFERS);
 
         var installed = bench.releases().install(WANTED, ReleaseProgress.SILENT);
@@ -66,7 +66,7 @@ class DebianPackagesTest {
     }
 
     @Test
-    void saysWhatIsOfferedWhenItIsAnotherVersion() throws Exception {
+    void reportsAvailableVersionsWhenNoneMatches() throws Exception {
         offers(OFFERS);
 
         assertThat(failure("3.5.30"))
@@ -75,7 +75,7 @@ class DebianPackagesTest {
     }
 
     @Test
-    void takesNoPackageWhoseVersionMerelyBeginsLikeTheWantedOne() throws Exception {
+    void rejectsVersionThatOnlySharesPrefix() throws Exception {
         offers(OFFERS.replace("3.4.23-4+b4", "3.4.23+git1-1").replace("3.5.16-4", "3.4.23~rc1-1"));
 
         assertThat(failure("3.4.23"))
@@ -83,8 +83,9 @@ class DebianPackagesTest {
     }
 
     @Test
-    void updatesEmptyPackageListsAsRootOnly() throws Exception {
-        assertThat(failure("3.4.23")).contains("Debian packages: apt's lists have no etcd");
+    void updatesEmptyPackageListsOnlyAsRoot() throws Exception {
+        assertThat(failure("3.4.23"))
+                .contains("Debian packages: etcd is not in the apt package lists");
         assertThat(log).doesNotExist();
 
         bench.as("root");

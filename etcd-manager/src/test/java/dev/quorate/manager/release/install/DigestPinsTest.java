@@ -29,7 +29,7 @@ class DigestPinsTest {
     }
 
     @Test
-    void theFirstStandUntilAPersonVouchesForOthers() throws Exception {
+    void keepsFirstPinsUntilRenewed() throws Exception {
         assertThat(pins.pin(ETCD, VERSION, digests("1"))).isEqualTo(digests("1"));
         assertThat(pins.pin(ETCD, VERSION, digests("2"))).isEqualTo(digests("1"));
         assertThat(pins.of(ETCD, VERSION)).contains(digests("1"));
@@ -39,7 +39,7 @@ class DigestPinsTest {
     }
 
     @Test
-    void areOfOnePathAndOneVersion() throws Exception {
+    void keysPinsByPathAndVersion() throws Exception {
         pins.pin(ETCD, VERSION, digests("1"));
         pins.pin(Path.of("/elsewhere/etcd"), VERSION, digests("2"));
 

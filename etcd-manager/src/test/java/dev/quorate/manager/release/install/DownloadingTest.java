@@ -51,7 +51,7 @@ class DownloadingTest {
     }
 
     @Test
-    void writesTheWholeFileAndTellsItsDigest() throws Exception {
+    void writesFileAndReturnsDigest() throws Exception {
         var file = directory.resolve("file");
 
         assertThat(download("/file").to(file, CONTENT.length).hex())
@@ -61,30 +61,30 @@ class DownloadingTest {
     }
 
     @Test
-    void saysWhatTheServerAnswered() {
+    void reportsHttpStatus() {
         assertThatIOException()
                 .isThrownBy(() -> download("/missing").text(100))
                 .withMessage(address("/missing") + " does not exist (404)");
         assertThatIOException()
                 .isThrownBy(() -> download("/denied").text(100))
-                .withMessage(address("/denied") + " was answered with status 403");
+                .withMessage(address("/denied") + " returned HTTP status 403");
     }
 
     @Test
-    void doesNotTakeAFileThatWasCutShortForTheWhole() {
+    void rejectsTruncatedDownload() {
         assertThatIOException()
                 .isThrownBy(() -> download("/cut").to(directory.resolve("f"), 1 << 20));
     }
 
     @Test
-    void stopsReadingBeyondTheLimitWhateverTheServerSaysOfTheSize() {
+    void enforcesSizeLimitRegardlessOfContentLength() {
         assertThatIOException()
                 .isThrownBy(() -> download("/unsized").text(1000))
                 .withMessageContaining("larger than 1000 bytes");
     }
 
     @Test
-    void failsAtOnceWhereNobodyListens() {
+    void failsFastOnRefusedConnection() {
         var port = server.getAddress().getPort();
         server.stop(0);
 

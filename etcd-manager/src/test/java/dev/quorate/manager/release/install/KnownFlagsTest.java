@@ -19,7 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 class KnownFlagsTest {
-    /// Lines of every shape that the help of 3.4, 3.5, 3.6 and 3.7 has.
+    /// Contains every kind of line in the help of 3.4, 3.5, 3.6 and 3.7.
     private static final String HELP =
             """
             Usage:
@@ -58,13 +58,13 @@ class KnownFlagsTest {
     }
 
     @Test
-    void areThoseThatTheHelpDefinesAndNotThoseThatItMentions() {
+    void parsesDefinedFlagsAndIgnoresMentionedOnes() {
         assertThat(KnownFlags.in(HELP))
                 .containsExactly("bcrypt-cost", "config-file", "data-dir", "memory-mlock");
     }
 
     @Test
-    void areAskedOnceOfEachBinary() throws Exception {
+    void runsEachBinaryOnce() throws Exception {
         var binaries = found();
         var first = new KnownFlags(bench.machine()).of(binaries);
 
@@ -74,7 +74,7 @@ class KnownFlagsTest {
     }
 
     @Test
-    void areNotAskedOfAChangedBinary() throws Exception {
+    void doesNotRunChangedBinary() throws Exception {
         var binaries = found();
         Bench.tamper(binaries.etcd());
 
@@ -88,7 +88,7 @@ class KnownFlagsTest {
     }
 
     @Test
-    void areNotBelievedToBeNoneWhenTheHelpCannotBeRead() throws Exception {
+    void failsWhenHelpListsNoFlags() throws Exception {
         help("help moved elsewhere\n");
         var binaries = found();
 

@@ -30,13 +30,13 @@ class ReleaseListerTest {
     }
 
     @Test
-    void isEmptyOnAFreshMachineAndCreatesNothing() throws Exception {
+    void listsNothingAndCreatesNothingOnFreshMachine() throws Exception {
         assertThat(bench.releases().list()).isEmpty();
         assertThat(bench.cache()).doesNotExist();
     }
 
     @Test
-    void showsWhatIsThereInTheOrderInWhichItIsLookedFor() throws Exception {
+    void listsReleasesInSearchOrder() throws Exception {
         var configured = bench.directory("configured");
         Bench.binaries(configured.resolve("3.7.3"), "3.7.3");
         Bench.binaries(configured.resolve("3.4.23"), "3.4.23");
@@ -62,7 +62,7 @@ class ReleaseListerTest {
     }
 
     @Test
-    void showsWhatHasChangedSinceItWasPinned() throws Exception {
+    void marksBinaryChangedSincePinning() throws Exception {
         var brought = Bench.binaries(bench.directory("brought"), "3.6.16");
         var version = EtcdVersion.parse("3.6.16");
         bench.releases().importFrom(version, brought, null, ReleaseProgress.SILENT);
@@ -76,7 +76,7 @@ class ReleaseListerTest {
     }
 
     @Test
-    void doesNotRunAgainWhatHasNotChanged() throws Exception {
+    void doesNotRerunUnchangedBinary() throws Exception {
         Files.createDirectories(bench.cache());
         var runs = bench.directory("runs");
         Bench.binaries(bench.path(), "3.6.16");
@@ -94,7 +94,7 @@ class ReleaseListerTest {
     }
 
     @Test
-    void looksAgainAtAFileOfTheSameSizeThatWasWrittenSince() throws Exception {
+    void detectsRewrittenFileOfSameSize() throws Exception {
         Files.createDirectories(bench.cache());
         Bench.binaries(bench.path(), "3.6.16");
         var first = bench.releases().list();
@@ -108,7 +108,7 @@ class ReleaseListerTest {
     }
 
     @Test
-    void leavesOutWhatIsNoEtcdAndSurvivesADamagedMemory() throws Exception {
+    void skipsOtherProgramsAndToleratesCorruptCache() throws Exception {
         Files.createDirectories(bench.cache());
         Files.writeString(bench.cache().resolve("listing.json"), "{");
         bench.program("etcd", "echo 'another program'\n");
