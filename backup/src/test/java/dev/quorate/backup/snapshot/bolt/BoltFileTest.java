@@ -299,8 +299,8 @@ final class BoltFileTest {
             assertThat(snapshot.verify(TrailerRule.REQUIRED))
                     .isInstanceOfSatisfying(
                             SnapshotVerdict.Unsound.class,
-                            unsound ->
-                                    assertThat(unsound.findings().getFirst().kind())
+                            corrupt ->
+                                    assertThat(corrupt.findings().getFirst().kind())
                                             .isEqualTo(Kind.CHANGED_WHILE_READ));
             assertThatThrownBy(snapshot::state)
                     .isInstanceOf(SnapshotException.class)
@@ -322,8 +322,8 @@ final class BoltFileTest {
             assertThat(snapshot.verify(TrailerRule.REQUIRED))
                     .isInstanceOfSatisfying(
                             SnapshotVerdict.Unsound.class,
-                            unsound ->
-                                    assertThat(unsound.findings())
+                            corrupt ->
+                                    assertThat(corrupt.findings())
                                             .extracting(Corruption::kind)
                                             .containsExactly(Kind.CHANGED_WHILE_READ));
         }
