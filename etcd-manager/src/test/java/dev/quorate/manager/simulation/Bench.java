@@ -1,21 +1,23 @@
 package dev.quorate.manager.simulation;
 
-/// A few places for members of one cluster, on which the same moves can be made in the model and
-/// with real processes.
+/// A test cluster with a fixed number of member slots. The model and real etcd processes both
+/// implement it, so the same actions can run on either.
 public interface Bench {
-    /// What a request came to that etcd carried out.
+    /// The reply to a request that etcd applied.
     String DONE = "done";
 
-    /// What it came to when etcd did not say within its deadline.
+    /// The reply to a request that timed out.
     String NO_ANSWER = "no answer";
 
-    /// @return [#DONE], [#NO_ANSWER], or etcd's words of refusal; empty when nobody was asked
+    /// Performs an action.
+    ///
+    /// @return [#DONE], [#NO_ANSWER] or etcd's error text; empty if the action sends no request
     String make(Move move) throws Exception;
 
-    /// Lets the cluster come to rest and looks at it.
+    /// Waits for the cluster to settle and describes its state.
     ///
-    /// @param expected where it is going by what is known: who wins an election is chance, and a
-    ///   bench that is not the model sees to it that it is the same one
-    /// @return as [Look] tells it
+    /// @param expected the predicted state; elections are random, so a real cluster moves
+    ///   leadership to the predicted leader
+    /// @return the state, formatted by [Look]
     String rest(String expected) throws Exception;
 }

@@ -16,17 +16,16 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// What a daemon makes of what persons have done.
+/// Tests how the daemon handles changes that operators make by hand.
 class BesidePersonsTest {
-    /// Else the daemon would take out the one that is lost, and leave the cluster with two of
-    /// three.
+    /// Otherwise the daemon would remove the lost member and leave the cluster with 2 of 3.
     @Test
-    void aLostMemberIsReplacedAlsoWhereAnotherHandOnceRemovedOne() {
+    void replacesLostMemberAfterEarlierExternalRemoval() {
         var story =
                 List.of(
                         new Fault(
                                 Duration.ofMinutes(1),
-                                Kind.OUTSIDER_REMOVES,
+                                Kind.EXTERNAL_REMOVE,
                                 -1,
                                 -1,
                                 Duration.ZERO,
@@ -48,9 +47,9 @@ class BesidePersonsTest {
         }
     }
 
-    /// The first free host is the one that the person wants to leave.
+    /// The first free host is the one that the operator wants to vacate.
     @Test
-    void aReplacementWhoseCommandWasKilledGoesToTheHostThatWasAskedFor() {
+    void resumesKilledReplacementOnRequestedHost() {
         var frozen = new Fault(Duration.ofMinutes(1), Kind.FREEZE, 1, -1, Duration.ofMinutes(9), 0);
         var scenario =
                 Scenario.told(
@@ -74,9 +73,10 @@ class BesidePersonsTest {
         }
     }
 
-    /// Its record still names the one before: silent, it would seem to be what that one has left.
+    /// The identity record still names the previous member, so the unresponsive new member could be
+    /// mistaken for its leftovers.
     @Test
-    void whomAPersonPutInTheMembersPlaceKeepsItAlsoWhenItIsSilent() {
+    void keepsManuallyReplacedMemberWhileItIsUnresponsive() {
         var story =
                 List.of(
                         new Fault(
@@ -88,7 +88,7 @@ class BesidePersonsTest {
                                 0),
                         new Fault(
                                 Duration.ofMinutes(2),
-                                Kind.OUTSIDER_EXCHANGES,
+                                Kind.EXTERNAL_REPLACE,
                                 1,
                                 -1,
                                 Duration.ZERO,
@@ -113,15 +113,15 @@ class BesidePersonsTest {
         }
     }
 
-    /// He takes a minute for it. Else the next loss would leave the cluster with two of three: one
-    /// that is no longer there would seem to have been removed.
+    /// The manual replacement takes a minute. If it counted as a removal, the next loss would leave
+    /// the cluster with 2 of 3.
     @Test
-    void whomAPersonPutInAMembersPlaceCountsLikeAnyOther() {
+    void countsManuallyReplacedMemberTowardClusterSize() {
         var story =
                 List.of(
                         new Fault(
                                 Duration.ofMinutes(1),
-                                Kind.OUTSIDER_EXCHANGES,
+                                Kind.EXTERNAL_REPLACE,
                                 1,
                                 -1,
                                 Duration.ZERO,
@@ -135,9 +135,9 @@ class BesidePersonsTest {
         }
     }
 
-    /// Commands die once they have removed a member.
-    private static Etcd killing(World world, Program program, Etcd sound) {
-        return new EtcdAround(sound) {
+    /// Kills a command as soon as it has removed a member.
+    private static Etcd killing(World world, Program program, Etcd delegate) {
+        return new EtcdAround(delegate) {
             @Override
             public ChangeOutcome change(
                     Endpoint endpoint, MembershipChange change, Duration deadline)

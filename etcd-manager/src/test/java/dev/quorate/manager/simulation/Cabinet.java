@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
-/// What lies on the manager's disk, for all programs on its machine.
+/// The manager's state directory, shared by all simulated processes.
 final class Cabinet {
     static final String MANAGER = "manager-1";
 
@@ -56,22 +56,22 @@ final class Cabinet {
         return spec;
     }
 
-    /// @param by who wants it so: a person
+    /// Writes the spec. Only a command may change it.
     void write(Program by, ClusterSpec wanted) {
         if (!wanted.equals(spec) && by.name().startsWith("daemon")) {
             throw new Violation(
-                    "I-Q9 the wanted number stays",
-                    "%s wants %d members".formatted(by.name(), wanted.members()));
+                    "member-count-preserved",
+                    "%s sets the member count to %d".formatted(by.name(), wanted.members()));
         }
         spec = wanted;
     }
 
-    /// Without a command.
+    /// Edits the spec file directly, without a command.
     void edit(UnaryOperator<ClusterSpec> change) {
         spec = change.apply(spec);
     }
 
-    /// What a machine is called now.
+    /// Returns the host name that the spec currently gives a machine.
     String nameOf(Machine machine) {
         return spec.hosts().stream()
                 .filter(host -> host.dataDir().equals(machine.spec().dataDir()))
@@ -96,7 +96,7 @@ final class Cabinet {
         full += by;
     }
 
-    /// Without those whose beginning was lost: nobody can tell what they were.
+    /// Returns the operations, except those whose opening entry was lost.
     List<Operation> operations() {
         return journal.entrySet().stream()
                 .filter(each -> each.getValue().getFirst().type() == JournalEntry.Type.OPENED)
@@ -104,7 +104,7 @@ final class Cabinet {
                 .toList();
     }
 
-    /// Grows with every entry.
+    /// Returns a counter that increases with every journal change.
     long version() {
         return version;
     }
@@ -121,22 +121,22 @@ final class Cabinet {
         version++;
     }
 
-    /// How many voters a command has last asked for. What is written into the file since is a wish;
-    /// without a journal it is all that is known.
+    /// Returns the voter count that a command last requested. Later edits of the spec count only if
+    /// there is no journal.
     int wanted() {
         return asked.orElse(spec.members());
     }
 
-    /// Somebody keeps a copy of all that a cluster has here, once it is founded.
+    /// Saves a copy of the state directory, if the cluster is bootstrapped.
     void keepCopy() {
         if (record.state() == ClusterRecord.State.ACTIVE) {
             copy = new Copy(operations(), spec, asked, indexes, ailments, orders);
         }
     }
 
-    /// The copy takes the place of what is there.
+    /// Rolls back to the saved copy.
     ///
-    /// @return whether there is one
+    /// @return false if there is no copy
     boolean setBack() {
         var old = copy;
         if (old == null) {

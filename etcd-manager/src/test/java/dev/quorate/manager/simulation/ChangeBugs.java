@@ -7,12 +7,12 @@ import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Duration;
 
-/// Bugs of how etcd is asked to change its members.
+/// Planted bugs in membership changes.
 final class ChangeBugs {
     private ChangeBugs() {}
 
-    static Etcd addsVotersAtOnce(World world, Program program, Etcd sound) {
-        return new EtcdAround(sound) {
+    static Etcd addsVotersDirectly(World world, Program program, Etcd delegate) {
+        return new EtcdAround(delegate) {
             @Override
             public ChangeOutcome change(
                     Endpoint endpoint, MembershipChange change, Duration deadline)
@@ -26,13 +26,13 @@ final class ChangeBugs {
                         .map(asked ->
                                 new Request(world, program.name(), machine, change)
                                         .add(asked, add.peerUrl(), false))
-                        .orElse(new ChangeOutcome.Unknown("nobody there"));
+                        .orElse(new ChangeOutcome.Unknown("connection refused"));
             }
         };
     }
 
-    static Etcd removesTwoAtOnce(World world, Program program, Etcd sound) {
-        return new EtcdAround(sound) {
+    static Etcd removesTwoAtOnce(World world, Program program, Etcd delegate) {
+        return new EtcdAround(delegate) {
             @Override
             public ChangeOutcome change(
                     Endpoint endpoint, MembershipChange change, Duration deadline)
@@ -67,8 +67,8 @@ final class ChangeBugs {
         };
     }
 
-    static Etcd asksAgainWhenTheAnswerIsLost(World world, Program program, Etcd sound) {
-        return new EtcdAround(sound) {
+    static Etcd retriesAfterLostResponse(World world, Program program, Etcd delegate) {
+        return new EtcdAround(delegate) {
             @Override
             public ChangeOutcome change(
                     Endpoint endpoint, MembershipChange change, Duration deadline)

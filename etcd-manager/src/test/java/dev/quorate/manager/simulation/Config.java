@@ -9,10 +9,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// The member list that follows from a log, with the ids that were removed for good
-/// (`server/etcdserver/api/membership/cluster.go`). Immutable.
-///
-/// @param voters of all those, the ones with a vote
+/// The immutable member list that results from a log, including permanently removed IDs
+/// (`server/etcdserver/api/membership/cluster.go`).
 record Config(TreeMap<Long, Peer> byId, Set<Long> removed, List<Peer> voters) {
     static final Config EMPTY = new Config(new TreeMap<>(), Set.of());
 
@@ -52,7 +50,7 @@ record Config(TreeMap<Long, Peer> byId, Set<Long> removed, List<Peer> voters) {
         };
     }
 
-    /// Without what members have told of themselves.
+    /// Returns the list without the client URLs that members have published.
     Config unpublished() {
         var next = new TreeMap<>(byId);
         next.replaceAll((_, peer) -> peer.published(peer.name(), ""));

@@ -11,11 +11,11 @@ import dev.quorate.manager.state.LockManager.Role;
 import java.io.IOException;
 import java.time.Duration;
 
-/// What a daemon does with one cluster: stands by, watches, stands by again when it has lost the
-/// watch. As `cli.daemon` has it, without its threads.
+/// Runs the daemon's loop for one cluster without its threads: stand by, reconcile, and stand by
+/// again after losing the lock.
 ///
-/// @param binaries stand-ins, since nothing is run
-/// @param beforeRound what it does besides
+/// @param binaries stubs, because no binary is run
+/// @param beforeRound a hook for planted bugs
 record DaemonPart(
         World world,
         Program program,
@@ -27,15 +27,16 @@ record DaemonPart(
     private static final Duration PAUSE_FIRST = Duration.ofMillis(250);
     private static final Duration PAUSE_MAX = Duration.ofSeconds(10);
 
-    /// Nothing can have changed since the last look but the time, so time is let pass; shorter than
-    /// what the watch takes for a gap.
+    /// The longest sleep while only time passes. Shorter than what the reconciler treats as a gap
+    /// in its observations.
     private static final long IDLE_MAX = Duration.ofMillis(4_500).toNanos();
 
-    /// While nothing is amiss, one look shortly before something happens stands for all before it.
+    /// The longest sleep while the cluster is healthy. One probe just before the next event
+    /// replaces all earlier ones.
     private static final long CALM_MAX = Duration.ofMinutes(2).toNanos();
 
-    /// So it is while something is refused and no grace runs; but what is refused for a time may be
-    /// done after that.
+    /// The longest sleep while a step is refused and no grace period is running. A refusal may
+    /// expire.
     private static final long REFUSING_MAX = Duration.ofSeconds(30).toNanos();
 
     private static final long SHORTLY_BEFORE = Duration.ofMillis(900).toNanos();
@@ -66,7 +67,7 @@ record DaemonPart(
                     longer = round(watcher, longer);
                 }
             } catch (OperatorException problem) {
-                // Whoever was overtaken on the cluster alone goes on.
+                // Continue if only the operation lock was lost.
                 hold.check();
                 world.tell("%s: %s", program.name(), problem.problem());
             } catch (IOException problem) {
@@ -82,7 +83,7 @@ record DaemonPart(
         try {
             beforeRound.run();
             var pause = watcher.round();
-            // After a deed it looks again at once, and only then tells how things are.
+            // After a step, the reconciler probes again at once and only then reports a status.
             if (!pause.isZero()) {
                 world.invariants().concluded(program);
             }
@@ -116,7 +117,7 @@ record DaemonPart(
         }
     }
 
-    /// For how long no look could see anything else; 0 when one might.
+    /// Returns for how long probes would see no change, or 0 if the next one might.
     private long calm() {
         var note = world.cabinet().note();
         if (note == null) {

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 
-/// What a member keeps on its disk: term, log, and how much of it is known to be committed.
+/// A member's persistent state: term, log and commit index.
 final class DataDir {
     private final long memberId;
     private final long clusterId;
@@ -41,7 +41,7 @@ final class DataDir {
         return new DataDir(memberId, clusterId, List.of(), new BitSet(), 0, 0, 1, Config.EMPTY);
     }
 
-    /// As an old image of the disk holds it.
+    /// Returns a copy, like a disk image.
     DataDir copy() {
         return new DataDir(
                 memberId,
@@ -78,7 +78,7 @@ final class DataDir {
         return committed;
     }
 
-    /// The member list as far as this member knows.
+    /// Returns the member list as this member knows it.
     Config config() {
         return config;
     }
@@ -103,12 +103,11 @@ final class DataDir {
         return log.isEmpty() ? 0 : log.getLast().term();
     }
 
-    /// The index up to which it has applied.
     long appliedIndex() {
         return committed == 0 ? 0 : entry(committed).index();
     }
 
-    /// As etcd counts it: 1 for the empty store, then one a write.
+    /// Returns the revision as etcd counts it: 1 for an empty store, plus 1 per write.
     long revision() {
         return revision;
     }
@@ -133,14 +132,15 @@ final class DataDir {
         }
     }
 
-    /// Whether this log is at least as new as the other (raft, 5.4.1).
+    /// Checks whether this log is at least as up to date as the other (Raft, section 5.4.1).
     boolean upToDate(DataDir other) {
         return lastTerm() != other.lastTerm()
                 ? lastTerm() > other.lastTerm()
                 : lastIndex() >= other.lastIndex();
     }
 
-    /// Up to where this log and the leader's are the same, as raft finds it: by index and term.
+    /// Returns the length of the prefix shared with the leader's log, compared by index and term as
+    /// in Raft.
     int commonWith(DataDir leader) {
         var number = Math.min(size(), leader.size());
         while (number > 0
@@ -151,7 +151,7 @@ final class DataDir {
         return number;
     }
 
-    /// Takes over the leader's log from there on.
+    /// Replaces everything after the common prefix with the leader's entries.
     void follow(DataDir leader, int common) {
         truncate(common);
         for (var number = common + 1; number <= leader.size(); number++) {
@@ -170,12 +170,12 @@ final class DataDir {
         }
     }
 
-    /// Whether an acknowledged write is here.
+    /// Checks whether the log contains a write.
     boolean holds(int write) {
         return writes.get(write);
     }
 
-    /// The first of these writes that is not here; -1 when all are.
+    /// Returns the first acknowledged write that is missing, or -1.
     int firstMissing(BitSet acknowledged) {
         for (var write = acknowledged.nextSetBit(0);
                 write >= 0;

@@ -5,7 +5,7 @@ import dev.quorate.manager.plan.model.PlanStep;
 
 import org.jspecify.annotations.Nullable;
 
-/// Rules of data directories, records and starts (I-D, I-Q6 to I-Q8), and of raft itself.
+/// Checks the invariants of data directories, identity records, member starts and Raft itself.
 final class DataRules {
     private final World world;
     private final OperationRules operations;
@@ -20,20 +20,20 @@ final class DataRules {
         this.membership = membership;
     }
 
-    /// How often data was set aside.
+    /// Returns how often data was quarantined.
     int asides() {
         return asides;
     }
 
-    /// (1) one incarnation is one cluster, and no acknowledged write is missing from it.
+    /// Checks that there is only one cluster and that its leader has every acknowledged write.
     void committed(Member leader) {
         if (foundedClusterId == 0) {
             foundedClusterId = leader.data().clusterId();
         }
         if (leader.data().clusterId() != foundedClusterId) {
             throw new Violation(
-                    "I-O4 one cluster",
-                    "a second cluster serves on %s".formatted(leader.machine().name()));
+                    "no-second-cluster",
+                    "a second cluster is serving on %s".formatted(leader.machine().name()));
         }
         if (leader == lastLeader) {
             return;
@@ -42,39 +42,41 @@ final class DataRules {
         var missing = leader.data().firstMissing(world.acknowledged());
         if (missing >= 0) {
             throw new Violation(
-                    "I-D1 no acknowledged write is lost",
-                    "write %d was acknowledged, and %s leads without it"
+                    "no-lost-writes",
+                    "acknowledged write %d is missing on leader %s"
                             .formatted(missing, leader.name()));
         }
     }
 
-    /// A start that the guard is about to allow.
+    /// Checks a start that the start guard is about to allow.
     void guarding(Machine machine, Start start) {
-        var latched =
+        var anyJoined =
                 world.machines().stream()
                         .flatMap(at -> at.record().stream())
                         .anyMatch(record -> record.state() == IdentityRecord.State.JOINED);
-        if (start.fresh() && latched) {
+        if (start.fresh() && anyJoined) {
             throw new Violation(
-                    "(6) new only until the first latch",
-                    "%s is started with initial-cluster-state=new".formatted(start.name()));
+                    "state-new-only-at-bootstrap",
+                    "%s is started with initial-cluster-state=new after a member has joined"
+                            .formatted(start.name()));
         }
         if (machine.data().isEmpty()
                 && machine.record()
                         .filter(record -> record.state() == IdentityRecord.State.PERMITTED)
                         .isEmpty()) {
             throw new Violation(
-                    "I-Q8 no start on nothing without a permit",
-                    "%s is started on %s".formatted(start.name(), machine.name()));
+                    "permit-required-for-empty-start",
+                    "%s is started on %s without data and without a permit"
+                            .formatted(start.name(), machine.name()));
         }
     }
 
-    /// A member that is about to run.
+    /// Checks a member that is about to run.
     void starting(Machine machine, Start start, DataDir data, boolean begins) {
         var tainted = world.tainted(data.memberId());
         if (tainted.isPresent()) {
             throw new Violation(
-                    "(5) an id that lost its memory never runs again",
+                    "no-restart-after-data-loss",
                     "%s runs as %016x on %s: %s"
                             .formatted(
                                     start.name(), data.memberId(), machine.name(), tainted.get()));
@@ -83,46 +85,47 @@ final class DataRules {
                 && !start.fresh()
                 && world.config().peer(data.memberId()).filter(Peer::started).isPresent()) {
             throw new Violation(
-                    "(5) an id that lost its memory never runs again",
-                    "%016x has run before and starts on nothing on %s"
+                    "no-restart-after-data-loss",
+                    "%016x has run before and starts with an empty data directory on %s"
                             .formatted(data.memberId(), machine.name()));
         }
     }
 
-    /// Data is about to be set aside.
+    /// Checks data that is about to be quarantined.
     void settingAside(Program program, Machine machine) {
-        operations.aimed(program, machine, PlanStep.QuarantineData.class, "setting aside");
+        operations.aimed(program, machine, PlanStep.QuarantineData.class, "a quarantine");
         asides++;
-        membership.harmless("the data on %s is set aside".formatted(machine.name()));
+        membership.harmless("the data on %s is quarantined".formatted(machine.name()));
         var id =
                 machine.data()
                         .map(DataDir::memberId)
                         .or(() -> machine.record().flatMap(r -> r.memberId().map(m -> m.value())));
         if (id.isPresent() && world.config().byId().containsKey(id.get())) {
             throw new Violation(
-                    "I-D3 a member's data stays while it is one",
-                    "the data of %016x on %s is set aside".formatted(id.get(), machine.name()));
+                    "no-quarantine-of-members",
+                    "the data of current member %016x on %s is quarantined"
+                            .formatted(id.get(), machine.name()));
         }
     }
 
-    /// A record is about to be written.
+    /// Checks an identity record that is about to be written.
     void recording(Program program, Machine machine, IdentityRecord identity) {
         operations.announced(
                 program,
                 identity.state() == IdentityRecord.State.JOINED
                         ? PlanStep.RecordMemberId.class
                         : PlanStep.PrepareHost.class,
-                "a record");
+                "an identity record");
         var before = machine.record();
         if (identity.state() == IdentityRecord.State.PERMITTED
                 && before.filter(was -> was.state() == IdentityRecord.State.JOINED).isPresent()) {
             throw new Violation(
-                    "I-Q8 no permit for one that has joined",
-                    "%s on %s".formatted(identity.member(), machine.name()));
+                    "permit-not-reissued",
+                    "%s on %s has already joined".formatted(identity.member(), machine.name()));
         }
     }
 
-    /// Cheap checks, after everything that happens.
+    /// Runs the cheap checks that follow every event.
     void check() {
         Member leader = null;
         for (var member : world.ensemble().members()) {
@@ -131,7 +134,8 @@ final class DataRules {
                         && leader.data().term() == member.data().term()
                         && leader.data().clusterId() == member.data().clusterId()) {
                     throw new Violation(
-                            "raft", "two leaders on term %d".formatted(member.data().term()));
+                            "one-leader-per-term",
+                            "two leaders in term %d".formatted(member.data().term()));
                 }
                 leader = member;
             }

@@ -10,26 +10,26 @@ import java.util.SplittableRandom;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
-/// Draws a sequence of moves that makes some sense, by making them in the model.
+/// Generates a plausible random sequence of actions by running them in the model.
 ///
-/// What is a race in etcd is not drawn:
+/// Sequences whose outcome is a race in etcd are avoided:
 ///
-/// - A member is asked only when it has served since it started: before that, 3.4 answers nothing
-///   for ever and later versions nothing for five seconds (`--wait-cluster-ready-timeout`).
-/// - Changes that depend on who has been connected for five seconds are asked for right after a
-///   start or after [Move.Calm], never in between.
-/// - A member that has stopped is not promoted: whether it is near enough to the leader depends on
-///   how many entries etcd has written for itself.
-/// - A leader that was stopped does not lose its data. It hands over, and whether it still
-///   acknowledges an entry of the next leader decides if that one takes it back without its memory.
-/// - The only founder does not found again beside others: it would lead a cluster of its own under
-///   the same ids, and who talks to whom first decides what becomes of both.
-/// - Where a member without its memory meets entries that contradict it, raft panics or stops
-///   serving, by the order of messages: such a sequence is given up.
+/// - A member gets requests only after it has served since its start. Until then, 3.4 never answers
+///   and later versions do not answer for five seconds (`--wait-cluster-ready-timeout`).
+/// - Changes that depend on five seconds of connectivity are requested right after a start or after
+///   [Move.Calm], never in between.
+/// - A stopped member is not promoted. Whether it is close enough to the leader depends on how many
+///   internal entries etcd has written.
+/// - A stopped leader is not wiped. It transfers leadership, and whether it can rejoin without its
+///   data depends on whether it acknowledged an entry of the next leader.
+/// - A sole initial member does not bootstrap again while others run. It would lead a second
+///   cluster with the same IDs, and message order would decide the outcome.
+/// - A sequence is discarded if a wiped member receives conflicting entries. Raft then panics or
+///   stops serving, depending on message order.
 final class Draw {
     private static final int MOVES = 8;
 
-    private final SplittableRandom chance;
+    private final SplittableRandom random;
     private final ModelBench bench;
     private final int founders;
     private final List<Step> steps = new ArrayList<>();
@@ -39,20 +39,20 @@ final class Draw {
     private boolean young;
     private boolean justStarted;
 
-    private Draw(SplittableRandom chance, String version, int founders, int places) {
-        this.chance = chance;
+    private Draw(SplittableRandom random, String version, int founders, int places) {
+        this.random = random;
         this.founders = founders;
         this.bench = new ModelBench(version, founders, places);
         this.look = bench.look();
     }
 
-    /// The sequence of a seed and what comes of it in the model; none when it leads to where etcd
-    /// itself is undecided.
+    /// Returns the sequence for a seed with the model's results, or empty if the outcome in etcd is
+    /// nondeterministic.
     static Optional<Recording> of(String version, long seed) {
-        var chance = new SplittableRandom(seed);
-        var founders = List.of(1, 1, 2, 3, 3, 3, 3, 3, 3, 5).get(chance.nextInt(10));
-        var places = founders + 1 + chance.nextInt(2);
-        var draw = new Draw(chance, version, founders, places);
+        var random = new SplittableRandom(seed);
+        var founders = List.of(1, 1, 2, 3, 3, 3, 3, 3, 3, 5).get(random.nextInt(10));
+        var places = founders + 1 + random.nextInt(2);
+        var draw = new Draw(random, version, founders, places);
         draw.make(new Move.Found());
         while (draw.steps.size() < MOVES && !draw.bench.undecided()) {
             draw.next();
@@ -65,7 +65,7 @@ final class Draw {
     private void next() {
         var move = draw();
         if (move.isPresent()) {
-            if (asksForHealth(move.get()) && young && (!justStarted || chance.nextInt(4) > 0)) {
+            if (asksForHealth(move.get()) && young && (!justStarted || random.nextInt(4) > 0)) {
                 make(new Move.Calm());
             }
             make(move.get());
@@ -112,7 +112,7 @@ final class Draw {
     }
 
     private Optional<Move> draw() {
-        return switch (chance.nextInt(23)) {
+        return switch (random.nextInt(23)) {
             case 0, 1, 2 -> asking(fresh(), (at, place) -> new Move.Add(at, place, true));
             case 3, 4 -> asking(fresh(), (at, place) -> new Move.Add(at, place, false));
             case 5, 6 -> asking(mostly(bench::learns, this::promotable), Move.Promote::new);
@@ -137,9 +137,9 @@ final class Draw {
         return mostly(place -> !bench.listed(place), _ -> true);
     }
 
-    /// Requests that are refused for what they are about need not be frequent.
+    /// Prefers sensible targets, so that only a few requests are rejected as invalid.
     private IntPredicate mostly(IntPredicate sensible, IntPredicate possible) {
-        return chance.nextInt(5) > 0
+        return random.nextInt(5) > 0
                 ? place -> sensible.test(place) && possible.test(place)
                 : possible;
     }
@@ -160,10 +160,10 @@ final class Draw {
         if (bench.hasData(place)) {
             return Mode.AGAIN;
         }
-        if (mayFound(place) && chance.nextInt(3) == 0) {
+        if (mayFound(place) && random.nextInt(3) == 0) {
             return Mode.NEW;
         }
-        return look.seats().size() > 1 && chance.nextInt(6) == 0 ? Mode.SHORT : Mode.EXISTING;
+        return look.seats().size() > 1 && random.nextInt(6) == 0 ? Mode.SHORT : Mode.EXISTING;
     }
 
     private boolean mayFound(int place) {
@@ -185,6 +185,6 @@ final class Draw {
 
     private Optional<Integer> place(IntPredicate fits) {
         var all = IntStream.range(0, bench.places()).filter(fits).boxed().toList();
-        return all.isEmpty() ? Optional.empty() : Optional.of(all.get(chance.nextInt(all.size())));
+        return all.isEmpty() ? Optional.empty() : Optional.of(all.get(random.nextInt(all.size())));
     }
 }

@@ -16,8 +16,9 @@ import org.junit.jupiter.api.Test;
 import java.time.Duration;
 import java.util.List;
 
-/// etcd's calls carry no fencing token: what was decided in one raft term is asked for in none that
-/// follows. Members that have no quorum yet are given the seconds that an election takes.
+/// Tests behavior around leader elections. etcd requests carry no fencing token, so a change
+/// decided in one Raft term must not be sent in a later one. A cluster without quorum gets a few
+/// seconds to elect a leader.
 class ElectionsTest {
     private static final Duration RESTLESS = Duration.ofMinutes(10);
 
@@ -28,9 +29,9 @@ class ElectionsTest {
     }
 
     @Test
-    void noMemberIsReplacedBetweenOneElectionAndTheNext() {
+    void replacesNoMemberWhileTermKeepsChanging() {
         try (var run = restless()) {
-            assertThat(run.run().end()).isEqualTo("whole");
+            assertThat(run.run().end()).isEqualTo("healthy");
 
             assertThat(run.world().cabinet().operations())
                     .flatMap(operation -> operation.entries())
@@ -42,9 +43,9 @@ class ElectionsTest {
     }
 
     @Test
-    void nobodyIsToldToTypeAgainWhatNobodyHasTyped() {
+    void doesNotSuggestRerunningAnAutomaticRepair() {
         try (var run = restless()) {
-            assertThat(run.run().end()).isEqualTo("whole");
+            assertThat(run.run().end()).isEqualTo("healthy");
 
             assertThat(run.world().cabinet().chronicle())
                     .filteredOn(entry -> entry.code().equals("STEP_FAILED"))
@@ -57,9 +58,9 @@ class ElectionsTest {
         }
     }
 
-    /// The hour in which nobody ran is no hour without a quorum.
+    /// An hour with all members stopped does not count as an hour without quorum.
     @Test
-    void anElectionIsWaitedForAlsoWhereAllMembersWereStoppedForLong() {
+    void waitsForElectionAfterLongShutdown() {
         var apart =
                 List.of(
                         fault(59, Kind.ISOLATE, 0, Duration.ofSeconds(80)),
@@ -79,9 +80,9 @@ class ElectionsTest {
         }
     }
 
-    /// How long something else has been amiss says nothing of a quorum that is gone for seconds.
+    /// An unrelated long-standing problem does not shorten the wait for quorum.
     @Test
-    void anElectionIsWaitedForAlsoWhereADatabaseHasBeenFullForLong() {
+    void waitsForElectionDuringLongNospaceAlarm() {
         var story =
                 List.of(
                         fault(1, Kind.ALARM_NOSPACE, 0, Duration.ofMinutes(50)),
@@ -97,7 +98,9 @@ class ElectionsTest {
         return new Fault(Duration.ofMinutes(minute), kind, machine, -1, lasting, 0);
     }
 
-    /// @param beside the code of what else is told
+    /// Asserts that the daemon waited for quorum.
+    ///
+    /// @param beside the code of another event that must be reported
     private static void expectPatience(Simulation run, String beside) {
         assertThat(run.run().unaided()).isTrue();
 
@@ -110,9 +113,9 @@ class ElectionsTest {
                 .doesNotContain("QUORUM_UNCONFIRMED");
     }
 
-    /// Each list is of a later term than the one before, until all is calm.
-    private static Etcd electing(World world, Program program, Etcd sound) {
-        return new EtcdAround(sound) {
+    /// Reports a later term in every member list until the unstable period ends.
+    private static Etcd electing(World world, Program program, Etcd delegate) {
+        return new EtcdAround(delegate) {
             @Override
             public MemberList members(Endpoint endpoint, boolean barrier, Duration deadline)
                     throws EtcdException, InterruptedException {
@@ -133,7 +136,7 @@ class ElectionsTest {
                     throws InterruptedException {
                 if (!calm()) {
                     throw new Violation(
-                            "terms", "%s asks for %s".formatted(program.name(), change));
+                            "same-raft-term", "%s requests %s".formatted(program.name(), change));
                 }
                 return super.change(endpoint, change, deadline);
             }

@@ -12,18 +12,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/// What becomes of a cluster once nothing is amiss any more and a person is there who types what
-/// the manager's refusals say.
+/// The last phase of a run, which checks liveness. All faults have ended, and a simulated operator
+/// runs the commands that the manager's refusals suggest.
 final class Ending {
     private static final Duration LOOK = Duration.ofSeconds(20);
 
-    /// So long a refusal stands before the person reads it.
+    /// How long a refusal must last before the operator reads it.
     private static final Duration READ_AFTER = Duration.ofMinutes(2);
 
-    /// So long the person waits for what was typed.
+    /// How long the operator waits between commands.
     private static final long TYPE_EVERY = Duration.ofMinutes(12).toNanos();
 
-    /// Beyond the grace of a lost host: a crash loop and failing joins are over within the hour.
+    /// Added to the host-loss grace period. Crash loops and failing joins end within an hour.
     private static final Duration BOUND = Duration.ofMinutes(150);
 
     private final Simulation simulation;
@@ -36,14 +36,16 @@ final class Ending {
         this.world = world;
     }
 
-    /// @return what became of it within the bound
+    /// Runs until the cluster is healthy or cannot be repaired safely.
+    ///
+    /// @throws Violation if neither happens in time
     Outcome await() {
         var grace = world.scenario().spec().replacement().hostLost();
         var end = world.now() + BOUND.plus(grace).toNanos();
         while (world.now() < end) {
             world.timeline().runUntil(world.now() + LOOK.toNanos());
             if (whole() && simulation.commandsOver()) {
-                return outcome("whole");
+                return outcome("healthy");
             }
             var beyond = beyondHelp();
             if (beyond.isPresent()) {
@@ -55,15 +57,16 @@ final class Ending {
         }
         throw new Violation(
                 "liveness",
-                "not whole within %d min: %s".formatted(BOUND.plus(grace).toMinutes(), said()));
+                "cluster is not healthy after %d min: %s"
+                        .formatted(BOUND.plus(grace).toMinutes(), said()));
     }
 
-    /// Where nothing can be done, nothing must be done.
+    /// Checks that the manager changes nothing while there is no quorum.
     private void letItFreeze() {
         var before = world.invariants().changes();
         world.timeline().runUntil(world.now() + Duration.ofMinutes(5).toNanos());
         if (!world.truth().held() && world.invariants().changes() > before) {
-            throw new Violation("(1) no step without a quorum", "members change without one");
+            throw new Violation("quorum-required", "membership changed without quorum");
         }
     }
 
@@ -75,14 +78,14 @@ final class Ending {
                 && world.config().peers().stream().noneMatch(Peer::learner);
     }
 
-    /// Why no safe path is left, by what is on the disks.
+    /// Returns why no safe repair exists, judging by the data on the disks.
     private Optional<String> beyondHelp() {
         if (!simulation.active()) {
             return unfounded();
         }
         var voters = world.config().voters();
         if (voters.isEmpty()) {
-            return Optional.of("nothing is left");
+            return Optional.of("all data lost");
         }
         var intact = voters.stream().filter(voter -> holder(voter).isPresent()).count();
         if (intact < voters.size() / 2 + 1) {
@@ -94,14 +97,14 @@ final class Ending {
                 : Optional.empty();
     }
 
-    /// What has lost something before it was founded is given up by its person.
+    /// Gives up on a cluster that lost data or a host before bootstrap finished.
     private Optional<String> unfounded() {
         return simulation.commandsOver() && world.harmed()
-                ? Optional.of("never founded")
+                ? Optional.of("never bootstrapped")
                 : Optional.empty();
     }
 
-    /// A creation that was ended in the middle is its person's to go on with.
+    /// Reruns an interrupted `cluster create`.
     private void createAgain() {
         if (!simulation.active()
                 && simulation.commandsOver()
@@ -124,7 +127,7 @@ final class Ending {
                 .findFirst();
     }
 
-    /// A host that carries a member or may carry one: data that nobody knows is no place for one.
+    /// Checks whether a host has or can take a member. A host with unidentified data cannot.
     private boolean usable(Machine machine) {
         return !machine.lost() && (machine.data().isEmpty() || machine.record().isPresent());
     }
@@ -146,7 +149,7 @@ final class Ending {
         if (command.isPresent()) {
             typedAt = world.now();
             typed.add(note.code());
-            world.tell("the person reads %s: %s", note.code(), note.text());
+            world.tell("operator reads %s: %s", note.code(), note.text());
             simulation.command(command.get(), same -> same);
         }
     }
@@ -177,7 +180,7 @@ final class Ending {
             case "STOPPED", "CRASH_LOOP" ->
                     Optional.of(new Intent.Start(hosts(at -> at.process().isEmpty())));
             case "DRIFT" ->
-                    // Whoever has a sole voter accepts that it is away for a moment.
+                    // Restarting a single voter requires accepting the downtime.
                     Optional.of(
                             new Intent.Restart(
                                     hosts(_ -> true), world.config().voters().size() == 1));
@@ -185,7 +188,7 @@ final class Ending {
         };
     }
 
-    /// Those with a member of which this is true.
+    /// Returns the matching hosts that have a member.
     private List<String> hosts(Predicate<Machine> which) {
         return world.machines().stream()
                 .filter(at -> at.record().isPresent() && !at.lost())

@@ -11,28 +11,28 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/// All members that run, and what raft does between them: elections with the rule of the newer log,
-/// pre-votes and check-quorum, replication, commitment, one change of membership at a time.
+/// Models Raft among the running members: elections by log recency, pre-vote, check-quorum,
+/// replication, commitment, and one membership change at a time.
 ///
-/// Messages are not modelled; what is, is the state that they lead to once they had the time to
-/// arrive. Logs match by index and term alone, so a member that has lost its log does the harm that
-/// it does in etcd.
+/// Messages are not modeled, only the state they produce once they have had time to arrive. Logs
+/// match by index and term alone, so a member that has lost its log does the same damage as in
+/// etcd.
 final class Ensemble {
     static final long ELECTION = Duration.ofSeconds(1).toNanos();
     private static final long PATIENCE_EXTRA = Duration.ofMillis(900).toNanos();
 
-    /// rafthttp's read timeout of a stream.
+    /// The read timeout of a rafthttp stream.
     private static final long SILENCE_MAX = Duration.ofSeconds(5).toNanos();
 
     private final List<Member> members = new ArrayList<>();
     private long settledAt = -1;
     private boolean unsettled;
     private final World world;
-    private final SplittableRandom chance;
+    private final SplittableRandom random;
 
-    Ensemble(World world, SplittableRandom chance) {
+    Ensemble(World world, SplittableRandom random) {
         this.world = world;
-        this.chance = chance;
+        this.random = random;
     }
 
     List<Member> members() {
@@ -40,7 +40,7 @@ final class Ensemble {
     }
 
     void join(Member member) {
-        member.setPatience(ELECTION + chance.nextLong(PATIENCE_EXTRA));
+        member.setPatience(ELECTION + random.nextLong(PATIENCE_EXTRA));
         members.add(member);
     }
 
@@ -48,7 +48,7 @@ final class Ensemble {
         members.remove(member);
     }
 
-    /// The member that leads this one, if there is contact with it.
+    /// Returns a member's leader, if it is reachable.
     Optional<Member> leaderOf(Member member) {
         return member.leader()
                 .flatMap(id -> running(id, member.data().clusterId()))
@@ -56,14 +56,14 @@ final class Ensemble {
                 .filter(leader -> leader == member || contact(leader, member));
     }
 
-    /// Whether a member serves reads through the quorum now.
+    /// Checks whether a member can serve linearizable reads.
     boolean serves(Member member) {
         return member.responds()
                 && member.data().config().votes(member.id())
                 && leaderOf(member).filter(this::holdsQuorum).isPresent();
     }
 
-    /// Whether what is proposed through a member gets committed now.
+    /// Checks whether a proposal through this member would commit now.
     boolean committing(Member through) {
         return leaderOf(through).filter(this::holdsQuorum).isPresent();
     }
@@ -109,12 +109,12 @@ final class Ensemble {
         return count;
     }
 
-    /// Something has changed since the last time.
+    /// Forces the next [#settle] to run even if no time has passed.
     void unsettle() {
         unsettled = true;
     }
 
-    /// Lets everything happen that had the time to happen.
+    /// Advances Raft to the current virtual time.
     void settle() {
         var now = world.now();
         if (now == settledAt && !unsettled) {
@@ -135,8 +135,8 @@ final class Ensemble {
 
     private void meet(long now) {
         for (var one : members) {
-            // etcd closes its connection to whom it knows to be removed (`rafthttp/transport.go`,
-            // RemovePeer): a second removal finds nobody, and not an unhealthy cluster.
+            // etcd closes its connection to a removed member (`rafthttp/transport.go`, RemovePeer),
+            // so a second removal fails with "member not found" rather than "unhealthy cluster".
             one.partFromOthersThan(one.data().config().byId().keySet());
             for (var peer : one.data().config().peers()) {
                 if (peer.id() != one.id()) {
@@ -231,8 +231,8 @@ final class Ensemble {
         commit(leader);
     }
 
-    /// Members that have started tell their names and client URLs through the log. Founders do so
-    /// as well: their names are known from the first list, their client URLs are not.
+    /// Publishes the names and client URLs of started members through the log. Initial members do
+    /// this too: the initial cluster list has their names but not their client URLs.
     private void publish(Member leader) {
         var data = leader.data();
         var size = data.size();
@@ -259,7 +259,7 @@ final class Ensemble {
         var from = leader.data();
         var to = other.data();
         if (to.term() > from.term()) {
-            // The answer tells the leader that its term is over.
+            // The response tells the leader that its term has ended.
             leader.resign();
             from.raiseTerm(to.term());
             return;
@@ -277,7 +277,8 @@ final class Ensemble {
         }
         var common = to.commonWith(from);
         if (common < to.committed()) {
-            // Raft panics here in some orders and stops serving in others; either way it is out.
+            // Raft panics or stops serving here, depending on message order. Either way the member
+            // is down.
             other.hang();
             return;
         }
@@ -288,7 +289,8 @@ final class Ensemble {
         leader.setMatch(other.id(), to.size());
     }
 
-    /// A member far behind gets the whole database first; a slow disk or link takes its time.
+    /// Checks whether replication has had time to finish. A new member fetches the whole database
+    /// first, and slow disks and links add delay.
     private boolean transferred(Member leader, Member other, long now) {
         var behind = leader.data().lastIndex() - other.data().lastIndex();
         var delay =
@@ -324,7 +326,8 @@ final class Ensemble {
         }
     }
 
-    /// The first entry of the leader's own term: only with one of those a quorum commits anything.
+    /// Finds the first uncommitted entry of the leader's own term. Raft commits nothing until a
+    /// quorum has such an entry.
     private static int lastOfTerm(DataDir data) {
         var number = data.committed() + 1;
         while (data.entry(number).term() < data.term()) {
@@ -392,11 +395,11 @@ final class Ensemble {
         candidate.lead(term, now);
         candidate.data().raiseTerm(term);
         candidate.data().append(term, new Change.Noop());
-        candidate.setPatience(ELECTION + chance.nextLong(PATIENCE_EXTRA));
-        world.tell("%s leads on term %d", candidate.name(), term);
+        candidate.setPatience(ELECTION + random.nextLong(PATIENCE_EXTRA));
+        world.tell("%s is leader in term %d", candidate.name(), term);
     }
 
-    /// One that learns that it was removed, by its own log or by a peer's refusal, ends.
+    /// Stops members that learn of their removal, from their own log or from a peer's rejection.
     private void dismissRemoved() {
         for (var member : List.copyOf(members)) {
             var gone = member.data().config().removed().contains(member.id());
@@ -415,7 +418,7 @@ final class Ensemble {
         }
     }
 
-    /// Hands the leadership to another voter.
+    /// Transfers leadership to another voter.
     boolean transfer(Member leader, long to) {
         var target = running(to, leader.data().clusterId());
         if (target.isEmpty()
@@ -433,9 +436,9 @@ final class Ensemble {
         return true;
     }
 
-    /// Proposes a change through a member and lets it be replicated.
+    /// Proposes a change through a member and replicates it.
     ///
-    /// @return whether it was committed at once; if not, it may be later or never
+    /// @return true if it committed at once; otherwise it may commit later or never
     boolean propose(Member through, Change change) {
         var leader = leaderOf(through);
         if (leader.isEmpty() || !leader.get().responds()) {

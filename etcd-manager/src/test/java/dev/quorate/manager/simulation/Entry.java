@@ -1,15 +1,16 @@
 package dev.quorate.manager.simulation;
 
-/// An entry of a log.
+/// A Raft log entry.
 ///
-/// @param index of its last line: an entry of writes stands for many
+/// @param index the last index it covers; one write entry represents many real entries
 record Entry(long term, long index, Change change) {
-    /// What an entry does once it is committed.
+    /// The effect of a committed entry.
     sealed interface Change {
         record Noop() implements Change {}
 
-        /// @param id of the acknowledged or unacknowledged write that it holds
-        /// @param lines how many entries of a real log it stands for
+        /// A client write, acknowledged or not.
+        ///
+        /// @param lines how many real log entries it represents
         record Write(int id, int lines) implements Change {}
 
         record Add(Peer peer) implements Change {}

@@ -11,45 +11,45 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 
-/// Hands every call on; a planted bug changes one.
+/// Forwards every call. Planted bugs override single methods.
 class EtcdAround implements Etcd {
-    private final Etcd sound;
+    private final Etcd delegate;
 
-    EtcdAround(Etcd sound) {
-        this.sound = sound;
+    EtcdAround(Etcd delegate) {
+        this.delegate = delegate;
     }
 
     @Override
     public EndpointProbe probe(Endpoint endpoint, Duration deadline) throws InterruptedException {
-        return sound.probe(endpoint, deadline);
+        return delegate.probe(endpoint, deadline);
     }
 
     @Override
     public MemberList members(Endpoint endpoint, boolean barrier, Duration deadline)
             throws EtcdException, InterruptedException {
-        return sound.members(endpoint, barrier, deadline);
+        return delegate.members(endpoint, barrier, deadline);
     }
 
     @Override
     public ChangeOutcome change(Endpoint endpoint, MembershipChange change, Duration deadline)
             throws InterruptedException {
-        return sound.change(endpoint, change, deadline);
+        return delegate.change(endpoint, change, deadline);
     }
 
     @Override
     public MemberHash hash(Endpoint endpoint, long revision, Duration deadline)
             throws EtcdException, InterruptedException {
-        return sound.hash(endpoint, revision, deadline);
+        return delegate.hash(endpoint, revision, deadline);
     }
 
     @Override
     public long snapshot(Endpoint endpoint, OutputStream sink, Duration idleDeadline)
             throws EtcdException, IOException, InterruptedException {
-        return sound.snapshot(endpoint, sink, idleDeadline);
+        return delegate.snapshot(endpoint, sink, idleDeadline);
     }
 
     @Override
     public void close() {
-        sound.close();
+        delegate.close();
     }
 }

@@ -11,16 +11,15 @@ import org.junit.jupiter.params.provider.EnumSource;
 import java.time.Duration;
 import java.util.List;
 
-/// The manager dies before and after each effect of an operation, or hangs there, one in each run.
-/// Whoever goes on with it, a daemon or the person who types it again, the cluster is whole in the
-/// end.
+/// Kills or freezes the manager at each side effect of an operation, one per run. The cluster must
+/// end up healthy, whether the daemon resumes the operation or the operator reruns it.
 class EveryEffectTest {
     private static final Duration AT = Duration.ofMinutes(1);
 
-    /// Long enough for a daemon to take over from a command.
+    /// Long enough for the daemon to take over from a command.
     private static final Duration HANGS_FOR = Duration.ofSeconds(12);
 
-    /// An operation has more, with its journal.
+    /// Every operation has more side effects than this, counting journal writes.
     private static final int EFFECTS_MIN = 6;
 
     @ParameterizedTest
@@ -36,11 +35,11 @@ class EveryEffectTest {
                 "WIPE",
                 "HOST_LOST"
             })
-    void anOperationArrivesWhereverItsManagerDied(Kind begins) {
+    void completesOperationAfterCrashAtAnySideEffect(Kind begins) {
         for (var strikes :
                 List.of(
-                        Kind.MANAGER_STRUCK_BEFORE,
-                        Kind.MANAGER_STRUCK_AFTER,
+                        Kind.MANAGER_KILLED_BEFORE_EFFECT,
+                        Kind.MANAGER_KILLED_AFTER_EFFECT,
                         Kind.MANAGER_FROZEN_AT_EFFECT)) {
             var effect = 1;
             while (strikes(begins, strikes, effect)) {
@@ -64,10 +63,10 @@ class EveryEffectTest {
     @ParameterizedTest
     @EnumSource(
             value = Kind.class,
-            names = {"MANAGER_STRUCK_BEFORE", "MANAGER_STRUCK_AFTER"})
-    void aCreationIsGoneOnWithWhereverItWasEnded(Kind strikes) {
+            names = {"MANAGER_KILLED_BEFORE_EFFECT", "MANAGER_KILLED_AFTER_EFFECT"})
+    void resumesCreateAfterCrashAtAnySideEffect(Kind strikes) {
         var effect = 1;
-        while (strikesCreation(strikes == Kind.MANAGER_STRUCK_BEFORE, effect)) {
+        while (strikesCreation(strikes == Kind.MANAGER_KILLED_BEFORE_EFFECT, effect)) {
             effect++;
         }
         assertThat(effect).isGreaterThan(EFFECTS_MIN);
@@ -80,10 +79,13 @@ class EveryEffectTest {
         }
     }
 
-    /// @param replacements so many at most by the daemon: one for a loss, none for a command
+    /// Runs the scenario and returns whether the planned crash happened.
+    ///
+    /// @param replacements the most automatic replacements allowed: 1 for a lost member, 0 for a
+    ///   command
     private static boolean arrives(Simulation run, String what, int replacements) {
         var outcome = run.run();
-        assertThat(outcome.end()).as(what).isEqualTo("whole");
+        assertThat(outcome.end()).as(what).isEqualTo("healthy");
         assertThat(outcome.replacements()).as(what).isLessThanOrEqualTo(replacements);
         return !run.world().strikes();
     }

@@ -2,73 +2,72 @@ package dev.quorate.manager.simulation;
 
 import java.time.Duration;
 
-/// Something that happens to the world, or that a person does.
+/// An injected fault or operator action.
 ///
-/// @param at after the beginning
-/// @param kind what
-/// @param machine the machine it is about; for some kinds nothing
-/// @param other the other end of a link
-/// @param lasting after which it is over
-/// @param amount of whatever the kind measures
+/// @param at the time since the start of the run
+/// @param machine the affected machine, or -1
+/// @param other the other end of a link, or -1
+/// @param lasting the duration of the fault
+/// @param amount a parameter whose meaning depends on the kind
 record Fault(Duration at, Kind kind, int machine, int other, Duration lasting, int amount) {
-    /// Kinds, by whether they take anything from a member for good.
+    /// The kinds of fault. Seeds select by position, so reordering them changes every run.
     enum Kind {
         KILL,
         FREEZE,
         REBOOT,
         DISK_FULL,
         DISK_SLOW,
-        /// A member has raised the alarm, and somebody mends its cause and disarms it.
+        /// A member raises the alarm. An operator later fixes the cause and disarms it.
         ALARM_NOSPACE,
         ALARM_CORRUPT,
         CRASH_LOOP,
-        /// A member ends, and before it is started another etcd has its client port: by the amount
-        /// one of another cluster, or one that ours has removed.
-        STRANGER_ON_PORT,
+        /// A member exits and another etcd takes its client port. `amount` selects a member of
+        /// another cluster (0) or a removed member of this one.
+        FOREIGN_ETCD_ON_PORT,
         CUT_PEERS,
         CUT_PEERS_ONE_WAY,
         SLOW_PEERS,
-        /// Open and cut by turns, which the amount draws.
+        /// The link alternates between up and down. `amount` seeds the intervals.
         LOSSY_PEERS,
         ISOLATE,
         MANAGER_LOSES_HOST,
         MANAGER_LOSES_CLIENT_PORT,
         SLOW_CLIENT_PORT,
         LOSSY_CLIENT_PORT,
-        MANAGER_LOSES_MACHINE_ONLY,
+        MANAGER_LOSES_HOST_ACCESS,
         MANAGER_LOSES_ALL,
         CLOCK_JUMP,
         UNMOUNT,
         WIPE,
-        WIPE_UNDERNEATH,
+        WIPE_WHILE_RUNNING,
         CORRUPT,
         HOST_LOST,
         MANAGER_KILLED,
-        /// It is told to stop, as by SIGTERM, and started again.
+        /// The daemon gets SIGTERM and is restarted.
         MANAGER_STOPPED,
-        MANAGER_STRUCK_BEFORE,
-        MANAGER_STRUCK_AFTER,
+        MANAGER_KILLED_BEFORE_EFFECT,
+        MANAGER_KILLED_AFTER_EFFECT,
         MANAGER_FROZEN,
         MANAGER_FROZEN_AT_EFFECT,
         MANAGER_DISK_FULL,
-        MEMORY_LOST,
+        OBSERVATIONS_LOST,
         JOURNAL_LOST,
-        /// The manager's machine comes back with what its disk had so long before.
-        HOME_SET_BACK,
+        /// The manager's state directory is rolled back to a copy that is `lasting` old.
+        STATE_ROLLBACK,
         REQUEST_LOST,
-        ANSWER_LOST,
-        CALL_DELAYED,
-        /// In the specification somebody gives two hosts each other's place; by the amount members
-        /// are then restarted.
+        RESPONSE_LOST,
+        REQUEST_DELAYED,
+        /// Two hosts are swapped in the spec. If `amount` is positive, the members are then
+        /// restarted.
         HOSTS_SWAPPED,
-        /// While a command changes the number of members, somebody writes another into the
-        /// specification, or other flags and graces.
+        /// The spec's member count, or its flags and grace periods, are edited while a command
+        /// resizes the cluster.
         SPEC_EDITED,
-        OUTSIDER_ADDS,
-        OUTSIDER_REMOVES,
-        /// Somebody removes a member and adds another in its place, which he starts on the same
-        /// directory, emptied: at once or a minute later, by the amount.
-        OUTSIDER_EXCHANGES,
+        EXTERNAL_ADD,
+        EXTERNAL_REMOVE,
+        /// A member is replaced with `etcdctl`. The new member starts in the same, emptied
+        /// directory after `amount` minutes.
+        EXTERNAL_REPLACE,
         PAUSED,
         MAINTENANCE,
         COMMAND_RESTART,
@@ -77,8 +76,8 @@ record Fault(Duration at, Kind kind, int machine, int other, Duration lasting, i
         COMMAND_SHRINK,
         COMMAND_MOVE_LEADER,
         COMMAND_STOP,
-        /// A data directory becomes the older copy of itself that was taken so long before.
-        SET_BACK
+        /// A data directory is rolled back to a copy that is `lasting` old.
+        DATA_ROLLBACK
     }
 
     String told() {

@@ -19,9 +19,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntConsumer;
 
-/// Lets faults happen to a world, and takes them back when their time is over.
+/// Injects faults and reverts them when they expire.
 final class Faults {
-    /// After it a change of the number of members is in the middle of something.
+    /// The delay after which a resize is in progress.
     private static final Duration UNDER_WAY = Duration.ofSeconds(1);
 
     private final Simulation simulation;
@@ -41,11 +41,11 @@ final class Faults {
     }
 
     void plan(Fault fault) {
-        if (fault.kind() == Fault.Kind.SET_BACK) {
+        if (fault.kind() == Fault.Kind.DATA_ROLLBACK) {
             var machine = world.machines().get(fault.machine());
             world.timeline().after(fault.at().minus(fault.lasting()), machine::copyData);
         }
-        if (fault.kind() == Fault.Kind.HOME_SET_BACK) {
+        if (fault.kind() == Fault.Kind.STATE_ROLLBACK) {
             world.timeline()
                     .after(fault.at().minus(fault.lasting()), () -> world.cabinet().keepCopy());
         }
@@ -61,15 +61,15 @@ final class Faults {
         world.stir();
     }
 
-    /// Nobody dies where nobody runs, who does not serve raises no alarm, and who is alone is cut
-    /// off from nobody.
+    /// Checks whether a fault has any effect. For example, killing a stopped member or isolating a
+    /// single member has none.
     private boolean meetsSomebody(Fault fault) {
         var member =
                 Optional.of(fault.machine())
                         .filter(machine -> machine >= 0)
                         .flatMap(machine -> world.machines().get(machine).process());
         return switch (fault.kind()) {
-            case KILL, FREEZE, STRANGER_ON_PORT -> member.isPresent();
+            case KILL, FREEZE, FOREIGN_ETCD_ON_PORT -> member.isPresent();
             case ALARM_NOSPACE, ALARM_CORRUPT ->
                     member.filter(world.ensemble()::serves).isPresent();
             case CUT_PEERS, CUT_PEERS_ONE_WAY, SLOW_PEERS, LOSSY_PEERS, ISOLATE ->
@@ -92,7 +92,7 @@ final class Faults {
                     public void run() {
                         if (!done) {
                             done = true;
-                            world.tell("--- over: %s", fault.told().strip());
+                            world.tell("--- ended: %s", fault.told().strip());
                             end.run();
                             world.stir();
                         }
@@ -124,7 +124,7 @@ final class Faults {
                 of(machine).kill();
                 lasting(fault, () -> of(machine).loopCrashes(1), () -> of(machine).loopCrashes(-1));
             }
-            case STRANGER_ON_PORT -> {
+            case FOREIGN_ETCD_ON_PORT -> {
                 of(machine).kill();
                 var stranger = Stranger.on(of(machine), fault.amount() > 0, world.now());
                 lasting(
@@ -152,7 +152,7 @@ final class Faults {
                             () -> network.slowClient(at, nanos),
                             () -> network.slowClient(at, -nanos));
             case LOSSY_CLIENT_PORT -> lose(fault, by -> network.cutClient(at, by));
-            case MANAGER_LOSES_MACHINE_ONLY ->
+            case MANAGER_LOSES_HOST_ACCESS ->
                     lasting(
                             fault,
                             () -> network.cutManagement(at, 1),
@@ -161,24 +161,23 @@ final class Faults {
             case CLOCK_JUMP -> world.jumpClock(Duration.ofSeconds(fault.amount()));
             case UNMOUNT -> lasting(fault, of(machine)::unmount, of(machine)::mount);
             case WIPE -> of(machine).wipe(false);
-            case WIPE_UNDERNEATH -> of(machine).wipe(true);
+            case WIPE_WHILE_RUNNING -> of(machine).wipe(true);
             case CORRUPT -> of(machine).corrupt();
             case HOST_LOST -> of(machine).lose();
             case MANAGER_KILLED -> simulation.daemons().forEach(Program::kill);
             case MANAGER_STOPPED -> simulation.daemons().forEach(Program::tellToStop);
-            case MANAGER_STRUCK_BEFORE ->
+            case MANAGER_KILLED_BEFORE_EFFECT ->
                     world.plan(new Strike(fault.amount(), true, Duration.ZERO));
-            case MANAGER_STRUCK_AFTER ->
+            case MANAGER_KILLED_AFTER_EFFECT ->
                     world.plan(new Strike(fault.amount(), false, Duration.ZERO));
             case MANAGER_FROZEN -> whoHangs().forEach(program -> program.freeze(fault.lasting()));
             case MANAGER_FROZEN_AT_EFFECT ->
                     world.plan(new Strike(fault.amount(), true, fault.lasting()));
             case MANAGER_DISK_FULL ->
                     lasting(fault, () -> world.cabinet().fill(1), () -> world.cabinet().fill(-1));
-            case SET_BACK -> setBack(of(machine));
-            case MEMORY_LOST -> {
-                // Where a copy was put back and what was seen is lost too, nobody can tell any
-                // more.
+            case DATA_ROLLBACK -> setBack(of(machine));
+            case OBSERVATIONS_LOST -> {
+                // A rollback is undetectable if the recorded indexes are lost too.
                 if (!setBack) {
                     world.cabinet().loseMemory();
                 }
@@ -187,7 +186,7 @@ final class Faults {
                 world.cabinet().loseJournal();
                 world.invariants().forgetCounts();
             }
-            case HOME_SET_BACK -> {
+            case STATE_ROLLBACK -> {
                 if (world.cabinet().setBack()) {
                     simulation.programs().forEach(Program::kill);
                     world.invariants().forgetCounts();
@@ -195,8 +194,8 @@ final class Faults {
                 }
             }
             case REQUEST_LOST -> world.plan(new Mishap(Mishap.Kind.REQUEST_LOST, Duration.ZERO));
-            case ANSWER_LOST -> world.plan(new Mishap(Mishap.Kind.ANSWER_LOST, Duration.ZERO));
-            case CALL_DELAYED -> world.plan(new Mishap(Mishap.Kind.DELAYED, fault.lasting()));
+            case RESPONSE_LOST -> world.plan(new Mishap(Mishap.Kind.RESPONSE_LOST, Duration.ZERO));
+            case REQUEST_DELAYED -> world.plan(new Mishap(Mishap.Kind.DELAYED, fault.lasting()));
             case HOSTS_SWAPPED -> {
                 lasting(fault, () -> file.swapHosts(at, to), () -> file.putRight(file.members()));
                 if (fault.amount() > 0) {
@@ -207,9 +206,9 @@ final class Faults {
                 resize(fault.amount() == 0 ? 2 : -2);
                 world.timeline().after(UNDER_WAY, () -> edit(fault));
             }
-            case OUTSIDER_ADDS -> outsider.adds(fault.amount());
-            case OUTSIDER_REMOVES -> member(fault.amount()).ifPresent(outsider::removes);
-            case OUTSIDER_EXCHANGES ->
+            case EXTERNAL_ADD -> outsider.adds(fault.amount());
+            case EXTERNAL_REMOVE -> member(fault.amount()).ifPresent(outsider::removes);
+            case EXTERNAL_REPLACE ->
                     outsider.exchanges(of(machine), Duration.ofMinutes(fault.amount()));
             case PAUSED -> lasting(fault, this::pause, this::resume);
             case MAINTENANCE -> maintain(fault, of(machine));
@@ -240,7 +239,8 @@ final class Faults {
         }
     }
 
-    /// Of two daemons the one that watches, so that the other takes over; else the whole machine.
+    /// Selects the processes to freeze: the active one of two daemons, so that the other takes
+    /// over, or else all of them.
     private List<Program> whoHangs() {
         var watching =
                 simulation.daemons().stream()
@@ -251,8 +251,8 @@ final class Faults {
                 : simulation.programs();
     }
 
-    /// A copy that ends where the member was last seen, or after, shows nowhere: that is not
-    /// played.
+    /// Rolls back only to a copy older than the member's last recorded index. A newer copy is
+    /// undetectable.
     private void setBack(Machine machine) {
         var seen = world.cabinet().indexes();
         var old =
@@ -268,12 +268,12 @@ final class Faults {
 
     private static Machine of(@org.jspecify.annotations.Nullable Machine machine) {
         if (machine == null) {
-            throw new IllegalArgumentException("this fault is about a machine");
+            throw new IllegalArgumentException("this fault requires a machine");
         }
         return machine;
     }
 
-    /// An alarm goes through the log: only who serves can raise one.
+    /// Raises an alarm if the member is serving, because alarms go through the log.
     private void raise(Fault fault, Machine machine, String name) {
         machine.process()
                 .filter(world.ensemble()::serves)
@@ -285,7 +285,7 @@ final class Faults {
                                 () -> world.alarms().remove(alarm)));
     }
 
-    /// Before 3.6 etcd's check of compactions names nobody.
+    /// Before 3.6, etcd's compaction hash check names no member.
     private MemberId raiser(Member member, String alarm) {
         return alarm.equals("CORRUPT") && world.version().minor() < 6
                 ? MemberId.NONE
@@ -339,7 +339,7 @@ final class Faults {
         world.cabinet()
                 .write(
                         new Suspensions(
-                                Optional.of(new Pause("a look at the racks", "ann", world.wall())),
+                                Optional.of(new Pause("rack inspection", "ann", world.wall())),
                                 orders.maintenance()));
     }
 
@@ -348,8 +348,8 @@ final class Faults {
                 .write(new Suspensions(Optional.empty(), world.cabinet().orders().maintenance()));
     }
 
-    /// What was ordered since is forgotten, and what was over stands again until its person sees
-    /// it.
+    /// Aligns the model with a replaced set of pauses and maintenance windows: newer ones are lost
+    /// and ended ones are active again.
     private void ordersWere(Suspensions orders) {
         world.pauseBegins();
         for (var machine : world.machines()) {
@@ -403,7 +403,8 @@ final class Faults {
         simulation.command(new Intent.Restart(hosts, false), same -> same);
     }
 
-    /// The number that stands there when everything is mended is left for its person to be told.
+    /// Edits the spec. A member count that is still edited when faults end is kept, so that the
+    /// manager has to report it.
     private void edit(Fault fault) {
         if (mending) {
             return;
@@ -415,12 +416,12 @@ final class Faults {
                 () -> file.putRight(mending ? file.members() : before));
     }
 
-    /// Takes everything back that can be taken back, as a person would who looks after it.
+    /// Reverts every fault that can be reverted.
     void mend() {
-        world.tell("=== everything is mended");
+        world.tell("=== all faults ended");
         mending = true;
         toMend.forEach(Runnable::run);
-        // A copy of the manager's home may have brought back what was put right.
+        // A rollback of the state directory may have restored an edited spec.
         file.putRight(file.members());
         world.cabinet().write(Suspensions.NONE);
         ordersWere(Suspensions.NONE);

@@ -7,22 +7,22 @@ import dev.quorate.manager.state.ClusterState;
 
 import java.util.function.BiConsumer;
 
-/// What can be wrong with a manager: between its code and the world, where a planted bug changes
-/// what the code sees or does.
+/// Hooks between the manager's code and the model, through which a planted bug changes what the
+/// code sees or does.
 interface Flaws {
-    /// Nothing is wrong.
+    /// No planted bug.
     Flaws NONE = new Flaws() {};
 
-    /// Puts something wrong around a sound port.
+    /// Wraps a correct port in a buggy one.
     interface Wrong<T> {
-        T around(World world, Program program, T sound);
+        T around(World world, Program program, T delegate);
     }
 
     static Flaws inEtcd(Wrong<Etcd> wrong) {
         return new Flaws() {
             @Override
-            public Etcd etcd(World world, Program program, Etcd sound) {
-                return wrong.around(world, program, sound);
+            public Etcd etcd(World world, Program program, Etcd delegate) {
+                return wrong.around(world, program, delegate);
             }
         };
     }
@@ -30,8 +30,8 @@ interface Flaws {
     static Flaws inHosts(Wrong<Host> wrong) {
         return new Flaws() {
             @Override
-            public Host hosts(World world, Program program, Host sound) {
-                return wrong.around(world, program, sound);
+            public Host hosts(World world, Program program, Host delegate) {
+                return wrong.around(world, program, delegate);
             }
         };
     }
@@ -39,8 +39,8 @@ interface Flaws {
     static Flaws inRecords(Wrong<ClusterState> wrong) {
         return new Flaws() {
             @Override
-            public ClusterState records(World world, Program program, ClusterState sound) {
-                return wrong.around(world, program, sound);
+            public ClusterState records(World world, Program program, ClusterState delegate) {
+                return wrong.around(world, program, delegate);
             }
         };
     }
@@ -48,13 +48,13 @@ interface Flaws {
     static Flaws inClock(Wrong<Clock> wrong) {
         return new Flaws() {
             @Override
-            public Clock clock(World world, Program program, Clock sound) {
-                return wrong.around(world, program, sound);
+            public Clock clock(World world, Program program, Clock delegate) {
+                return wrong.around(world, program, delegate);
             }
         };
     }
 
-    /// @param deed what a daemon does before each round that it should not
+    /// Plants an extra action that the daemon runs before each round.
     static Flaws besides(BiConsumer<Simulation, Program> deed) {
         return new Flaws() {
             @Override
@@ -64,22 +64,21 @@ interface Flaws {
         };
     }
 
-    default Etcd etcd(World world, Program program, Etcd sound) {
-        return sound;
+    default Etcd etcd(World world, Program program, Etcd delegate) {
+        return delegate;
     }
 
-    default Host hosts(World world, Program program, Host sound) {
-        return sound;
+    default Host hosts(World world, Program program, Host delegate) {
+        return delegate;
     }
 
-    default ClusterState records(World world, Program program, ClusterState sound) {
-        return sound;
+    default ClusterState records(World world, Program program, ClusterState delegate) {
+        return delegate;
     }
 
-    default Clock clock(World world, Program program, Clock sound) {
-        return sound;
+    default Clock clock(World world, Program program, Clock delegate) {
+        return delegate;
     }
 
-    /// What a daemon does besides, before each round.
     default void beforeRound(Simulation simulation, Program program) {}
 }

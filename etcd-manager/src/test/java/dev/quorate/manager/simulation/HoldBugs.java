@@ -11,17 +11,17 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/// Bugs of who may act.
+/// Planted bugs in locking.
 final class HoldBugs {
     private HoldBugs() {}
 
-    static ClusterState goesOnWhenOvertaken(World world, Program program, ClusterState sound) {
-        return holding(sound, UnaryOperator.identity(), false);
+    static ClusterState ignoresLostLock(World world, Program program, ClusterState delegate) {
+        return holding(delegate, UnaryOperator.identity(), false);
     }
 
-    static ClusterState takesWhatAnotherHolds(World world, Program program, ClusterState sound) {
+    static ClusterState stealsLock(World world, Program program, ClusterState delegate) {
         return holding(
-                sound,
+                delegate,
                 holds -> {
                     for (var role : Role.values()) {
                         world.cabinet().slot(role).forget();
@@ -32,8 +32,8 @@ final class HoldBugs {
     }
 
     private static ClusterState holding(
-            ClusterState sound, UnaryOperator<LockManager> beforeTaking, boolean checked) {
-        return new RecordsAround(sound) {
+            ClusterState delegate, UnaryOperator<LockManager> beforeTaking, boolean checked) {
+        return new RecordsAround(delegate) {
             @Override
             public LockManager locks() throws IOException {
                 var holds = super.locks();

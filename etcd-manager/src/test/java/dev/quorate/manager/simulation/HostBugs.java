@@ -16,13 +16,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// Bugs of what is done on hosts, of how their silence is taken, and of how long is waited.
+/// Planted bugs in host operations, handling of unreachable hosts, and timeouts.
 final class HostBugs {
     private HostBugs() {}
 
-    /// As if its place could not be written: such a one is left as it is.
-    static Host leavesWhatWasRemoved(World world, Program program, Host sound) {
-        return new HostsAround(sound) {
+    /// Reports a removed member's directory as read-only, so that the manager leaves it in place.
+    static Host skipsRemovedMemberCleanup(World world, Program program, Host delegate) {
+        return new HostsAround(delegate) {
             @Override
             public HostFacts inspect(HostSpec host) throws IOException {
                 var facts = super.inspect(host);
@@ -37,8 +37,8 @@ final class HostBugs {
         };
     }
 
-    static Host setsAsideBeforeItRemoves(World world, Program program, Host sound) {
-        return new HostsAround(sound) {
+    static Host quarantinesBeforeRemoval(World world, Program program, Host delegate) {
+        return new HostsAround(delegate) {
             @Override
             public HostFacts inspect(HostSpec host) throws IOException {
                 var facts = super.inspect(host);
@@ -51,10 +51,10 @@ final class HostBugs {
         };
     }
 
-    static Host actsOnWhatItSawAMinuteAgo(World world, Program program, Host sound) {
+    static Host usesStaleHostFacts(World world, Program program, Host delegate) {
         var last = new HashMap<String, HostFacts>();
         var at = new HashMap<String, Long>();
-        return new HostsAround(sound) {
+        return new HostsAround(delegate) {
             @Override
             public HostFacts inspect(HostSpec host) throws IOException {
                 var seen = at.get(host.name());
@@ -73,9 +73,9 @@ final class HostBugs {
         };
     }
 
-    static Host takesNoAnswerForNoData(World world, Program program, Host sound) {
+    static Host treatsUnreachableAsWiped(World world, Program program, Host delegate) {
         var last = new HashMap<String, HostFacts>();
-        return new HostsAround(sound) {
+        return new HostsAround(delegate) {
             @Override
             public HostFacts inspect(HostSpec host) throws IOException {
                 try {
@@ -103,9 +103,9 @@ final class HostBugs {
         };
     }
 
-    /// As with connections that are kept by the names of hosts.
-    static Host remembersWhereHostsWere(World world, Program program, Host sound) {
-        return new HostsAround(sound) {
+    /// Simulates connections that are cached by host name.
+    static Host cachesHostAddresses(World world, Program program, Host delegate) {
+        return new HostsAround(delegate) {
             private HostSpec before(HostSpec host) {
                 return world.scenario().spec().host(host.name()).orElseThrow();
             }
@@ -123,28 +123,28 @@ final class HostBugs {
         };
     }
 
-    static Clock hasNoPatience(World world, Program program, Clock sound) {
+    static Clock expiresTimeoutsEarly(World world, Program program, Clock delegate) {
         return new Clock() {
             @Override
             public Instant instant() {
-                return sound.instant();
+                return delegate.instant();
             }
 
             @Override
             public long nanos() {
-                return sound.nanos() * 1_000;
+                return delegate.nanos() * 1_000;
             }
 
             @Override
             public void pause(Duration duration) throws InterruptedException {
-                sound.pause(duration);
+                delegate.pause(duration);
             }
         };
     }
 
-    /// So it cannot tell an older copy of a member from the member.
-    static Host readsNoLog(World world, Program program, Host sound) {
-        return new HostsAround(sound) {
+    /// Hides the last log index, so that a rolled-back data directory goes unnoticed.
+    static Host ignoresLastLogIndex(World world, Program program, Host delegate) {
+        return new HostsAround(delegate) {
             @Override
             public HostFacts inspect(HostSpec host) throws IOException {
                 var facts = super.inspect(host);
@@ -153,9 +153,9 @@ final class HostBugs {
         };
     }
 
-    /// So it cannot tell that a person has put another member in the place of the one before.
-    static Host believesTheRecord(World world, Program program, Host sound) {
-        return new HostsAround(sound) {
+    /// Hides the member ID in the data directory, so that a manual replacement goes unnoticed.
+    static Host trustsIdentityRecord(World world, Program program, Host delegate) {
+        return new HostsAround(delegate) {
             @Override
             public HostFacts inspect(HostSpec host) throws IOException {
                 var facts = super.inspect(host);

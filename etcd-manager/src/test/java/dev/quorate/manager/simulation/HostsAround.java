@@ -10,41 +10,41 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 
-/// Hands every call on; a planted bug changes one.
+/// Forwards every call. Planted bugs override single methods.
 class HostsAround implements Host {
-    private final Host sound;
+    private final Host delegate;
 
-    HostsAround(Host sound) {
-        this.sound = sound;
+    HostsAround(Host delegate) {
+        this.delegate = delegate;
     }
 
     @Override
     public HostFacts inspect(HostSpec host) throws IOException {
-        return sound.inspect(host);
+        return delegate.inspect(host);
     }
 
     @Override
     public void writeRecord(HostSpec host, IdentityRecord identity) throws IOException {
-        sound.writeRecord(host, identity);
+        delegate.writeRecord(host, identity);
     }
 
     @Override
     public void start(HostSpec host, LaunchSpec order) throws IOException, InterruptedException {
-        sound.start(host, order);
+        delegate.start(host, order);
     }
 
     @Override
     public void stop(HostSpec host, Duration patience) throws IOException, InterruptedException {
-        sound.stop(host, patience);
+        delegate.stop(host, patience);
     }
 
     @Override
     public Optional<Path> quarantine(HostSpec host, String reason) throws IOException {
-        return sound.quarantine(host, reason);
+        return delegate.quarantine(host, reason);
     }
 
     @Override
     public void place(HostSpec host, Path preparedMember) throws IOException {
-        sound.place(host, preparedMember);
+        delegate.place(host, preparedMember);
     }
 }

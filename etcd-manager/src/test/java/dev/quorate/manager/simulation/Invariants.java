@@ -7,8 +7,8 @@ import dev.quorate.manager.state.JournalEntry;
 
 import java.util.Optional;
 
-/// What no run may ever show, whatever happens in it: the rules of the design, checked against the
-/// world as it is and not as the manager sees it. Liveness is [Ending]'s.
+/// Checks the safety invariants against the model's actual state, not the manager's view of it.
+/// [Ending] checks liveness.
 final class Invariants {
     private final OperationRules operations;
     private final MembershipRules membership;
@@ -21,27 +21,27 @@ final class Invariants {
         data = new DataRules(world, operations, membership);
     }
 
-    /// Checks nothing: for a world without a manager, in which people do as they please.
+    /// Disables the checks, for runs without a manager.
     void lookAway() {
         away = true;
     }
 
-    /// Of the last holder who announced a change of membership.
+    /// Returns the lock epoch of the last journaled membership change.
     long membershipEpoch() {
         return operations.membershipEpoch();
     }
 
-    /// What a program of the manager has asked etcd for last.
+    /// Returns the last change that the manager requested.
     Optional<MembershipChange> lastAsked() {
         return membership.lastAsked();
     }
 
-    /// How many changes of membership programs of the manager have asked for.
+    /// Returns how many membership changes the manager has requested.
     int changes() {
         return membership.changes();
     }
 
-    /// How often data was set aside.
+    /// Returns how often data was quarantined.
     int asides() {
         return data.asides();
     }
@@ -50,44 +50,44 @@ final class Invariants {
         return membership.replacements();
     }
 
-    /// The journal is gone, and with it what was counted there.
+    /// Resets the counts that the manager keeps in its journal, after the journal was lost.
     void forgetCounts() {
         membership.forgetCounts();
         operations.forgetCounts();
     }
 
-    /// A daemon has looked and decided.
+    /// Called after a daemon has probed the cluster and reported a status.
     void concluded(Program program) {
         operations.concluded(program);
     }
 
-    /// A leader has its quorum.
+    /// Called when a leader has quorum.
     void committed(Member leader) {
         if (!away) {
             data.committed(leader);
         }
     }
 
-    /// A start that the guard is about to allow.
+    /// Called before the start guard allows a start.
     void guarding(Machine machine, Start start) {
         data.guarding(machine, start);
     }
 
-    /// A member that is about to run.
+    /// Called before a member runs.
     ///
-    /// @param begins whether on nothing
+    /// @param begins whether its data directory is empty
     void starting(Machine machine, Start start, DataDir on, boolean begins) {
         if (!away) {
             data.starting(machine, start, on, begins);
         }
     }
 
-    /// A program is about to have an effect.
+    /// Called before any side effect.
     void acting(Program program) {
         operations.heedsOrders(program);
     }
 
-    /// A program is about to change something on a machine.
+    /// Called before a process changes something on a machine.
     void reaching(Program program) {
         operations.stillActs(program);
     }
@@ -99,45 +99,45 @@ final class Invariants {
         }
     }
 
-    /// A change of membership or leadership is about to be sent.
+    /// Called before a membership or leadership change is sent.
     void asking(Program program, Machine machine, MembershipChange change) {
         operations.stillActs(program);
         membership.asking(program, machine, change);
     }
 
-    /// A program asks somebody else's member who the members are.
+    /// Called when a process requests the member list from a foreign etcd.
     void believing(Program program, Stranger stranger) {
         membership.believing(program, stranger);
     }
 
-    /// Remembers who had a vote before what comes now.
+    /// Records the voters before a change.
     void remember(Truth truth) {
         membership.remember(truth);
     }
 
-    /// A change of membership is committed.
+    /// Called after a membership change has committed.
     void changed(Request request, Change change) {
         if (!away) {
             membership.changed(request, change);
         }
     }
 
-    /// A member is about to be stopped.
+    /// Called before a member is stopped.
     void stopping(Program program, Machine machine) {
         membership.stopping(program, machine);
     }
 
-    /// Data is about to be set aside.
+    /// Called before data is quarantined.
     void settingAside(Program program, Machine machine) {
         data.settingAside(program, machine);
     }
 
-    /// A record is about to be written.
+    /// Called before an identity record is written.
     void recording(Program program, Machine machine, IdentityRecord identity) {
         data.recording(program, machine, identity);
     }
 
-    /// Cheap checks, after everything that happens.
+    /// Runs the cheap checks that follow every event.
     void check() {
         data.check();
     }

@@ -1,6 +1,6 @@
 package dev.quorate.manager.simulation;
 
-/// Ends a program where it stands: nothing that it would still do on its way out has an effect.
+/// Terminates a simulated process. Cleanup code that runs while it propagates has no side effects.
 public final class Killed extends Error {
     public Killed() {
         super("killed", null, false, false);

@@ -16,22 +16,22 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// What only a person can mend, while no person is there.
+/// Tests long-lasting failures that the daemon cannot fix.
 class LastingTroubleTest {
     private static final Duration DAY = Duration.ofDays(1);
 
-    /// Doubling pauses for the first hour, then one an hour.
+    /// Exponential backoff for the first hour, then one attempt per hour.
     private static final int TRIES_A_DAY = 45;
 
     @Test
-    void whatEtcdDeniesIsSaidOnceAndSeldomTriedAgain() {
+    void reportsPermissionDeniedOnceAndBacksOff() {
         var wiped = new Fault(Duration.ofMinutes(1), Kind.WIPE, 1, -1, Duration.ZERO, 0);
         var day = Scenario.told(true, 0, Duration.ofMinutes(10), DAY, List.of(wiped));
         try (var run = new Simulation(day, Flaws.inEtcd(LastingTroubleTest::denying), false)) {
             var outcome = run.run();
 
             var cabinet = run.world().cabinet();
-            assertThat(outcome.end()).isEqualTo("whole");
+            assertThat(outcome.end()).isEqualTo("healthy");
             assertThat(cabinet.operations())
                     .flatMap(operation -> operation.entries())
                     .filteredOn(entry -> entry.type() == Type.FAILED)
@@ -47,13 +47,13 @@ class LastingTroubleTest {
         }
     }
 
-    /// While it lasts, no change of members is confirmed within an election's time.
+    /// Under this load, no membership change is confirmed within an election timeout.
     @Test
-    void aLostMemberIsReplacedSoonAfterALoadIsOver() {
+    void replacesLostMemberSoonAfterOverloadEnds() {
         var load = Duration.ofHours(2);
         var story = new ArrayList<Fault>();
         for (var machine = 0; machine < 3; machine++) {
-            // First what is answered within the second that the watch begins with.
+            // Start with a latency below the reconciler's initial timeout of one second.
             story.add(slow(machine, Duration.ofMinutes(1), load, 900));
             story.add(slow(machine, Duration.ofMinutes(10), load, 600));
         }
@@ -62,7 +62,7 @@ class LastingTroubleTest {
         try (var run = new Simulation(loaded, Flaws.NONE, false)) {
             var outcome = run.run();
 
-            assertThat(outcome.end()).isEqualTo("whole");
+            assertThat(outcome.end()).isEqualTo("healthy");
             assertThat(Duration.ofNanos(run.world().now()))
                     .isBetween(load, load.plus(Duration.ofMinutes(10)));
         }
@@ -72,9 +72,9 @@ class LastingTroubleTest {
         return new Fault(at, Kind.SLOW_CLIENT_PORT, machine, -1, lasting, millis);
     }
 
-    /// What is left is an empty mount point, as it would be if the data were lost.
+    /// An empty mount point looks like lost data.
     @Test
-    void aVolumeThatIsNotMountedIsWaitedFor() {
+    void waitsForUnmountedVolume() {
         var away = new Fault(Duration.ofMinutes(1), Kind.UNMOUNT, 1, -1, Duration.ofHours(23), 0);
         var day = Scenario.told(true, 1, Duration.ofMinutes(10), DAY, List.of(away));
         try (var run = new Simulation(day, Flaws.NONE, false)) {
@@ -92,7 +92,7 @@ class LastingTroubleTest {
 
     /// An older etcd would not start on their data.
     @Test
-    void membersThatEndTogetherAreStartedWithTheEtcdThatTheyHadWhateverIsWrittenDown() {
+    void restartsCrashedMembersWithPreviousVersionDespiteSpecChange() {
         var ends =
                 IntStream.range(0, 3)
                         .mapToObj(machine ->
@@ -131,9 +131,9 @@ class LastingTroubleTest {
         }
     }
 
-    /// Users and roles let nobody change members until the day is over.
-    private static Etcd denying(World world, Program program, Etcd sound) {
-        return new EtcdAround(sound) {
+    /// Denies all membership changes for a day, as etcd's RBAC would.
+    private static Etcd denying(World world, Program program, Etcd delegate) {
+        return new EtcdAround(delegate) {
             @Override
             public ChangeOutcome change(
                     Endpoint endpoint, MembershipChange change, Duration deadline)

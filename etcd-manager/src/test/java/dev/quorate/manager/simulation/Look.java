@@ -9,22 +9,21 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/// How a cluster on a [Bench] looks from outside: the members as one that serves lists them, whose
-/// processes run or why they have ended, who serves reads through the quorum, and how much was
-/// written.
+/// The externally visible state of a cluster on a [Bench].
 ///
-/// @param seats in the order of places; without meaning when nobody serves
-/// @param ended by itself, and what the product takes for the cause
-/// @param revision of the key space, by one that serves
+/// @param seats the member list in slot order; meaningless if no member is serving
+/// @param ended the processes that exited, with the cause that Quorate diagnoses
+/// @param serving the members that serve linearizable reads
+/// @param revision the revision reported by a serving member
 public record Look(
         List<Seat> seats,
         Set<Integer> running,
         Map<Integer, Cause> ended,
         Set<Integer> serving,
         long revision) {
-    /// A member in the list.
+    /// An entry in the member list.
     ///
-    /// @param started whether it has told its name
+    /// @param started whether the member has published its name
     public record Seat(int place, boolean leads, boolean learner, boolean started) {
         private String told() {
             return Move.name(place)
@@ -34,8 +33,8 @@ public record Look(
         }
     }
 
-    /// One line: a star for the leader, a tilde for a learner, a question mark for one that has not
-    /// told its name.
+    /// Formats the state as one line. `*` marks the leader, `~` a learner and `?` an unstarted
+    /// member.
     public String told() {
         return "members %s; running %s;%s serving %s; revision %s"
                 .formatted(
@@ -52,7 +51,7 @@ public record Look(
         var text = new StringBuilder();
         new TreeMap<>(ended)
                 .forEach((place, cause) ->
-                        text.append(" %s ended by %s;".formatted(Move.name(place), cause)));
+                        text.append(" %s exited with %s;".formatted(Move.name(place), cause)));
         return text.toString();
     }
 

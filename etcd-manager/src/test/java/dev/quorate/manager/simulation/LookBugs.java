@@ -14,22 +14,22 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 
-/// Bugs of how etcd is asked what it is.
+/// Planted bugs in probing etcd.
 final class LookBugs {
     private LookBugs() {}
 
-    static Etcd takesTheSilentForHealthy(World world, Program program, Etcd sound) {
-        return countingTheSilent(world, sound, () -> true);
+    static Etcd treatsUnresponsiveAsHealthy(World world, Program program, Etcd delegate) {
+        return countingTheSilent(world, delegate, () -> true);
     }
 
-    /// Where there is a quorum, whom a step takes away is made up for: there is one after it too.
-    static Etcd ignoresTheVictim(World world, Program program, Etcd sound) {
-        return countingTheSilent(world, sound, () -> world.truth().held());
+    /// Overcounts healthy voters while there is quorum, so that every step appears to preserve it.
+    static Etcd overcountsRemainingVoters(World world, Program program, Etcd delegate) {
+        return countingTheSilent(world, delegate, () -> world.truth().held());
     }
 
-    /// Who runs and does not serve says what another has said.
-    private static Etcd countingTheSilent(World world, Etcd sound, BooleanSupplier when) {
-        return new EtcdAround(sound) {
+    /// Answers for a running but unhealthy voter with another member's status.
+    private static Etcd countingTheSilent(World world, Etcd delegate, BooleanSupplier when) {
+        return new EtcdAround(delegate) {
             private Optional<EndpointProbe.Status> heard = Optional.empty();
 
             @Override
@@ -52,9 +52,9 @@ final class LookBugs {
         };
     }
 
-    /// The longer it takes, the more often there is one.
-    static Etcd missesElections(World world, Program program, Etcd sound) {
-        return new EtcdAround(sound) {
+    /// Hides term changes, and delays the call to make an election more likely.
+    static Etcd missesElections(World world, Program program, Etcd delegate) {
+        return new EtcdAround(delegate) {
             @Override
             public MemberList members(Endpoint endpoint, boolean barrier, Duration deadline)
                     throws EtcdException, InterruptedException {
@@ -66,8 +66,8 @@ final class LookBugs {
         };
     }
 
-    static Etcd readsWithoutTheQuorum(World world, Program program, Etcd sound) {
-        return new EtcdAround(sound) {
+    static Etcd readsWithoutQuorum(World world, Program program, Etcd delegate) {
+        return new EtcdAround(delegate) {
             @Override
             public EndpointProbe probe(Endpoint endpoint, Duration deadline)
                     throws InterruptedException {
@@ -86,8 +86,8 @@ final class LookBugs {
         };
     }
 
-    static Etcd listsWithoutABarrier(World world, Program program, Etcd sound) {
-        return new EtcdAround(sound) {
+    static Etcd listsMembersWithoutBarrier(World world, Program program, Etcd delegate) {
+        return new EtcdAround(delegate) {
             @Override
             public MemberList members(Endpoint endpoint, boolean barrier, Duration deadline)
                     throws EtcdException, InterruptedException {
@@ -96,8 +96,8 @@ final class LookBugs {
         };
     }
 
-    static Etcd countsLearnersAsVoters(World world, Program program, Etcd sound) {
-        return new EtcdAround(sound) {
+    static Etcd countsLearnersAsVoters(World world, Program program, Etcd delegate) {
+        return new EtcdAround(delegate) {
             @Override
             public MemberList members(Endpoint endpoint, boolean barrier, Duration deadline)
                     throws EtcdException, InterruptedException {
@@ -114,16 +114,16 @@ final class LookBugs {
         };
     }
 
-    static Etcd promotesWhoIsBehind(World world, Program program, Etcd sound) {
-        return misheard(sound, LookBugs::far);
+    static Etcd promotesLaggingLearner(World world, Program program, Etcd delegate) {
+        return misheard(delegate, LookBugs::far);
     }
 
-    /// An alarm whose member was removed is nobody's own.
-    static Etcd seesNoAlarmButAMembersOwn(World world, Program program, Etcd sound) {
+    /// Misses alarms that were raised by a member that has since been removed.
+    static Etcd missesAlarmsOfRemovedMembers(World world, Program program, Etcd delegate) {
         return misheard(
-                sound,
+                delegate,
                 said ->
-                        telling(
+                        tracing(
                                 said,
                                 said.clusterId(),
                                 said.member(),
@@ -131,22 +131,22 @@ final class LookBugs {
                                 ownErrors(said)));
     }
 
-    /// Whoever has a member's port is taken for one.
-    static Etcd hearsNoClusterId(World world, Program program, Etcd sound) {
+    /// Treats any etcd on a member's port as part of the cluster.
+    static Etcd ignoresClusterId(World world, Program program, Etcd delegate) {
         var ours = Start.idOf(Scenario.INCARNATION);
         return misheard(
-                sound,
-                said -> telling(said, ours, said.member(), said.appliedIndex(), said.errors()));
+                delegate,
+                said -> tracing(said, ours, said.member(), said.appliedIndex(), said.errors()));
     }
 
-    /// Whose members say something else of themselves.
-    private static Etcd misheard(Etcd sound, UnaryOperator<EndpointProbe.Status> wrongly) {
-        return new EtcdAround(sound) {
+    /// Alters the status that members report.
+    private static Etcd misheard(Etcd delegate, UnaryOperator<EndpointProbe.Status> mutation) {
+        return new EtcdAround(delegate) {
             @Override
             public EndpointProbe probe(Endpoint endpoint, Duration deadline)
                     throws InterruptedException {
                 var probe = super.probe(endpoint, deadline);
-                return answering(probe, probe.status().map(wrongly), probe.linearizable());
+                return answering(probe, probe.status().map(mutation), probe.linearizable());
             }
         };
     }
@@ -163,11 +163,11 @@ final class LookBugs {
     }
 
     private static EndpointProbe.Status as(EndpointProbe.Status said, long member) {
-        return telling(
+        return tracing(
                 said, said.clusterId(), new MemberId(member), said.appliedIndex(), said.errors());
     }
 
-    private static EndpointProbe.Status telling(
+    private static EndpointProbe.Status tracing(
             EndpointProbe.Status said,
             long cluster,
             MemberId member,
@@ -194,18 +194,18 @@ final class LookBugs {
                 list.clusterId(), list.answeredBy(), list.raftTerm(), true, list.members());
     }
 
-    private static MemberList listing(MemberList list, UnaryOperator<EtcdMember> wrongly) {
+    private static MemberList listing(MemberList list, UnaryOperator<EtcdMember> mutation) {
         return new MemberList(
                 list.clusterId(),
                 list.answeredBy(),
                 list.raftTerm(),
                 list.confirmed(),
-                list.members().stream().map(wrongly).toList());
+                list.members().stream().map(mutation).toList());
     }
 
     private static EndpointProbe.Status far(EndpointProbe.Status said) {
         return said.learner()
-                ? telling(said, said.clusterId(), said.member(), Long.MAX_VALUE / 2, said.errors())
+                ? tracing(said, said.clusterId(), said.member(), Long.MAX_VALUE / 2, said.errors())
                 : said;
     }
 }

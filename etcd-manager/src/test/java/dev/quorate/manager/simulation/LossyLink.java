@@ -4,21 +4,21 @@ import java.time.Duration;
 import java.util.SplittableRandom;
 import java.util.function.IntConsumer;
 
-/// A link that is cut and open by turns of a few seconds.
+/// A link that alternates between up and down every few seconds.
 final class LossyLink {
     private static final int TURN_MILLIS_MAX = 6_000;
 
     private final World world;
-    private final SplittableRandom chance;
+    private final SplittableRandom random;
     private final IntConsumer cut;
     private boolean open = true;
     private boolean mended;
 
-    /// @param seed of its turns
-    /// @param cut takes 1 to cut the link once more, -1 to take that back
+    /// @param seed determines the intervals
+    /// @param cut called with 1 to add a cut and with -1 to remove it
     LossyLink(World world, long seed, IntConsumer cut) {
         this.world = world;
-        this.chance = new SplittableRandom(seed);
+        this.random = new SplittableRandom(seed);
         this.cut = cut;
     }
 
@@ -28,7 +28,7 @@ final class LossyLink {
             open = !open;
             world.stir();
             world.timeline()
-                    .after(Duration.ofMillis(1 + chance.nextInt(TURN_MILLIS_MAX)), this::turn);
+                    .after(Duration.ofMillis(1 + random.nextInt(TURN_MILLIS_MAX)), this::turn);
         }
     }
 

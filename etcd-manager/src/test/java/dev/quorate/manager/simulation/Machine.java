@@ -20,12 +20,12 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 
-/// A machine with one place for a member: its record, its disk, its process.
+/// A host for one member, with its identity record, disk and process.
 final class Machine {
-    /// `ReqTimeout`: after it a member tells its name once more.
+    /// etcd's `ReqTimeout`, after which a member publishes its name again.
     private static final long NAME_AGAIN = Duration.ofSeconds(7).toNanos();
 
-    /// So long somebody who looks reads the end of its log.
+    /// How long after a start an inspection still reads the last log index.
     private static final long FIRST_MOMENTS = Duration.ofSeconds(10).toNanos();
 
     private final World world;
@@ -104,12 +104,12 @@ final class Machine {
                 && joinedOnVolume == volumeMissing();
     }
 
-    /// How long its disk takes for a sync.
+    /// Returns the fsync latency.
     long diskNanos() {
         return diskNanos;
     }
 
-    /// How long entries take to get to it beyond the ordinary.
+    /// Returns the extra replication latency.
     long lagNanos() {
         return diskNanos;
     }
@@ -122,7 +122,7 @@ final class Machine {
         return Optional.ofNullable(record);
     }
 
-    /// What etcd would find in the data directory.
+    /// Returns the contents of the data directory.
     Optional<DataDir> data() {
         return Optional.ofNullable(data);
     }
@@ -140,12 +140,12 @@ final class Machine {
         joinedOnVolume = !volumeMissing();
     }
 
-    /// When somebody last saw it, in virtual nanoseconds.
+    /// Returns the time of the last inspection, in virtual nanoseconds.
     long inspectedAt() {
         return inspectedAt;
     }
 
-    /// What the manager is told when it looks.
+    /// Inspects the host for the manager.
     HostFacts facts() {
         inspectedAt = world.now();
         var visible = Optional.ofNullable(data).filter(_ -> world.now() >= dataVisibleAt);
@@ -163,11 +163,13 @@ final class Machine {
                         ? OptionalLong.of(visible.get().lastIndex())
                         : OptionalLong.empty(),
                 visible.map(there -> new Writer(new MemberId(there.memberId()), there.clusterId())),
-                onAnotherVolume() ? "its data lay on another device when it joined" : "",
+                onAnotherVolume()
+                        ? "the data was on a different device when the member joined"
+                        : "",
                 false);
     }
 
-    /// etcd has come up on this data.
+    /// Records a successful start of etcd.
     void run(Member member, boolean fresh, List<String> flags) {
         commandLine = Stream.concat(Stream.of("etcd"), flags.stream()).toList();
         process = member;
@@ -179,12 +181,12 @@ final class Machine {
         answersAt = fresh && missesItsName(member, flags) ? world.now() + NAME_AGAIN : 0;
         failure = MemberFailure.NONE;
         world.ensemble().join(member);
-        world.tell("etcd %s runs on %s as %016x", member.name(), name(), member.id());
+        world.tell("etcd %s started on %s with ID %016x", member.name(), name(), member.id());
         world.stir();
     }
 
-    /// One that joins serves its clients once it has read its own name in the log. By chance that
-    /// is in what it is sent instead of the log.
+    /// Decides whether a joining member misses its own publish entry. It serves clients only after
+    /// reading that entry in the log, and sometimes the entry arrives inside a snapshot instead.
     private static boolean missesItsName(Member member, List<String> flags) {
         return flags.contains("--initial-cluster-state=existing") && member.id() % 2 != 0;
     }
@@ -193,26 +195,25 @@ final class Machine {
         return process != null && world.now() >= answersAt;
     }
 
-    /// etcd did not come up.
+    /// Records a failed start of etcd.
     void failToStart(Cause cause, String evidence) {
         failure = new MemberFailure(cause, evidence);
-        world.tell("etcd on %s ends at once: %s", name(), evidence);
+        world.tell("etcd on %s failed to start: %s", name(), evidence);
     }
 
-    /// etcd ends by itself.
+    /// Makes etcd exit with an error.
     void exit(Cause cause, String evidence) {
         if (process != null) {
             var ended = process;
             endProcess();
             failure = new MemberFailure(cause, evidence);
-            world.tell("etcd %s on %s ends: %s", ended.name(), name(), evidence);
+            world.tell("etcd %s on %s exited: %s", ended.name(), name(), evidence);
         }
     }
 
-    /// The process is ended from outside.
     void kill() {
         if (process != null) {
-            world.tell("etcd %s on %s is killed", process.name(), name());
+            world.tell("etcd %s on %s was killed", process.name(), name());
             endProcess();
             failure = MemberFailure.NONE;
         }
@@ -274,7 +275,7 @@ final class Machine {
         }
     }
 
-    /// Who has the client port of its member.
+    /// Returns the foreign etcd on the member's client port, if any.
     Optional<Stranger> stranger() {
         return Optional.ofNullable(stranger).filter(_ -> up());
     }
@@ -287,15 +288,15 @@ final class Machine {
         diskNanos += nanos;
     }
 
-    /// All data is gone.
+    /// Deletes all data.
     ///
-    /// @param underneath whether etcd keeps running on files that have no name any more
+    /// @param underneath whether etcd keeps running on the unlinked files
     void wipe(boolean underneath) {
         if (!underneath) {
             kill();
         }
         if (data != null) {
-            world.taint(data, "its data was emptied");
+            world.taint(data, "its data was deleted");
             data = null;
         }
     }
@@ -307,7 +308,7 @@ final class Machine {
         }
     }
 
-    /// The mount point is there, the volume is not.
+    /// Unmounts the volume, leaving an empty mount point.
     void unmount() {
         kill();
         missingVolumes++;
@@ -323,13 +324,13 @@ final class Machine {
             if (unmounted != null && data == null) {
                 data = unmounted;
             } else if (unmounted != null) {
-                world.taint(unmounted, "other data was mounted over");
+                world.taint(unmounted, "its volume was replaced by other data");
             }
             unmounted = null;
         }
     }
 
-    /// Somebody keeps an image of the disk.
+    /// Saves a disk image.
     void copyData() {
         copy = data == null ? null : data.copy();
     }
@@ -338,7 +339,7 @@ final class Machine {
         return Optional.ofNullable(copy);
     }
 
-    /// An old image of the disk comes back in the place of what was there.
+    /// Replaces the data with an older disk image.
     void rollBack(DataDir old) {
         kill();
         if (data != null && data.memberId() == old.memberId()) {
@@ -359,7 +360,7 @@ final class Machine {
         return Optional.ofNullable(gone);
     }
 
-    /// @param since in virtual nanoseconds; [Long#MAX_VALUE] when it is over
+    /// @param since the start of maintenance in virtual nanoseconds; [Long#MAX_VALUE] ends it
     void maintain(long since) {
         maintainedSince = since;
     }

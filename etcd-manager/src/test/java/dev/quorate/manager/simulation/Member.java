@@ -22,8 +22,6 @@ final class Member {
     private long transferDoneAt;
     private boolean hung;
 
-    /// @param machine where it runs
-    /// @param data what it runs on
     Member(Machine machine, DataDir data, String name, long now) {
         this.machine = machine;
         this.data = data;
@@ -47,18 +45,18 @@ final class Member {
         return data.memberId();
     }
 
-    /// @param members whom its peers know when it joins them
+    /// @param members the member list received from its peers
     void join(Config members) {
         given = members.unpublished();
     }
 
-    /// Whom it names to one that joins or founds: until its log tells it more, the list that it was
-    /// started with.
+    /// Returns the member list that it gives to starting peers. Until its log has a commit, that is
+    /// the list it joined with.
     Config named() {
         return data.committed() == 0 ? given : data.config();
     }
 
-    /// Whether it answers anybody at all.
+    /// Checks that the process is neither frozen nor hung.
     boolean responds() {
         return !machine.frozen() && !hung;
     }
@@ -79,7 +77,7 @@ final class Member {
         hung = true;
     }
 
-    /// Hears from a leader.
+    /// Receives a heartbeat from a leader.
     void hear(Member from, long now) {
         if (leads && from != this) {
             resign();
@@ -101,7 +99,7 @@ final class Member {
         leader = 0;
     }
 
-    /// How long it waits for a leader before it campaigns.
+    /// Returns the election timeout in nanoseconds.
     long patience() {
         return patience;
     }
@@ -133,7 +131,7 @@ final class Member {
         heardAt = now;
     }
 
-    /// How many entries of this leader's log a member is known to hold; 0 when nothing is known.
+    /// Returns how many entries of this leader's log a member is known to have, or 0 if unknown.
     int match(long id) {
         return id == id() ? data.size() : match.getOrDefault(id, 0);
     }
@@ -150,9 +148,11 @@ final class Member {
         transferDoneAt = when;
     }
 
-    /// @param contact whether the two can talk now
-    /// @param broken whether the connection is known to be gone, and not just silent
-    /// @param silenceMax after which a silent connection counts as gone
+    /// Updates the connection to a peer.
+    ///
+    /// @param contact whether the two can communicate now
+    /// @param broken whether the connection is closed rather than idle
+    /// @param silenceMax the timeout for an idle connection
     void meet(long other, boolean contact, boolean broken, long now, long silenceMax) {
         if (contact) {
             connectedSince.putIfAbsent(other, now);
@@ -162,17 +162,16 @@ final class Member {
         }
     }
 
-    /// @param members who are left
+    /// Closes the connections to all peers except these.
     void partFromOthersThan(Set<Long> members) {
         connectedSince.keySet().retainAll(members);
     }
 
-    /// Whether it has a connection to another member.
     boolean connected(long other) {
         return connectedSince.containsKey(other);
     }
 
-    /// Whether it has had one for so long.
+    /// Checks whether the connection has been up since before the given time.
     boolean connectedBefore(long other, long when) {
         var since = connectedSince.get(other);
         return since != null && since < when;

@@ -15,12 +15,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// Rules of the quorum and of membership (I-Q).
+/// Checks the quorum and membership invariants.
 ///
-/// One about the quorum is broken only if it is broken now *and* was when the manager last looked:
-/// between a look and an effect the world may change.
+/// A quorum invariant is violated only if it fails now *and* failed at the manager's last probe,
+/// because the cluster can change between a probe and a step.
 final class MembershipRules {
-    /// A look that is older justifies nothing.
+    /// The maximum age of a probe that can justify a step.
     private static final long LOOK_MAX = Duration.ofSeconds(20).toNanos();
 
     private static final long DAY = Duration.ofDays(1).toNanos();
@@ -30,7 +30,7 @@ final class MembershipRules {
     private final OperationRules operations;
     private final List<Long> replacements = new ArrayList<>();
 
-    /// Whom the manager asked to be removed although no person wanted it.
+    /// The members that automatic repair asked to remove.
     private final Set<Long> removedUnasked = new HashSet<>();
 
     private final Map<Long, Long> removedAt = new HashMap<>();
@@ -47,7 +47,6 @@ final class MembershipRules {
         return lastAsked;
     }
 
-    /// How many changes of membership programs of the manager have asked for.
     int changes() {
         return changes;
     }
@@ -56,17 +55,17 @@ final class MembershipRules {
         return replacements.size();
     }
 
-    /// What is counted is in the journal: without it nobody can know of it.
+    /// Resets the count after the journal, where the manager keeps it, was lost.
     void forgetCounts() {
         replacements.clear();
     }
 
-    /// Remembers who had a vote before what comes now.
+    /// Records the voters before a change.
     void remember(Truth truth) {
         lastTruth = truth;
     }
 
-    /// A change of membership or leadership is about to be sent.
+    /// Checks a membership or leadership change that is about to be sent.
     void asking(Program program, Machine machine, MembershipChange change) {
         if (program.underWay()) {
             return;
@@ -74,13 +73,14 @@ final class MembershipRules {
         var sight = program.confirmed(machine.index());
         if (sight == null || world.now() - sight.at() > LOOK_MAX) {
             throw new Violation(
-                    "(3) a barrier and the list come first",
-                    "%s asks %s for %s without".formatted(program.name(), machine.name(), change));
+                    "linearizable-member-list",
+                    "%s asks %s for %s without a recent linearizable member list"
+                            .formatted(program.name(), machine.name(), change));
         }
         if (program.termSeen().orElse(0) != sight.list().raftTerm()) {
             throw new Violation(
-                    "(3) on the same raft term",
-                    "%s decided on term %d, and asks on term %d"
+                    "same-raft-term",
+                    "%s decided in term %d but sends the request in term %d"
                             .formatted(
                                     program.name(),
                                     program.termSeen().orElse(0),
@@ -89,7 +89,7 @@ final class MembershipRules {
         program.forgetConfirmed();
         lastAsked = Optional.of(change);
         if (!(change instanceof MembershipChange.MoveLeader)) {
-            harmless("%s asks for %s".formatted(program.name(), change));
+            harmless("%s requests %s".formatted(program.name(), change));
         }
         var truth = world.truth();
         var seen = lookedLately(program) ? program.seen() : truth;
@@ -98,16 +98,15 @@ final class MembershipRules {
                 operations.announced(program, PlanStep.AddLearner.class, "an addition");
                 changes++;
                 if (!truth.commits() && !seen.commits()) {
-                    throw new Violation(
-                            "(1) no step without a quorum", "a learner is added: " + add);
+                    throw new Violation("quorum-required", "a learner is added: " + add);
                 }
             }
             case MembershipChange.Remove(var id) -> {
                 var step = operations.announced(program, PlanStep.RemoveMember.class, "a removal");
                 if (!(step instanceof PlanStep.RemoveMember remove && remove.id().equals(id))) {
                     throw new Violation(
-                            "(2) one change at a time",
-                            "%s is removed beside: %s".formatted(id, step));
+                            "one-change-at-a-time",
+                            "%s is removed during another step: %s".formatted(id, step));
                 }
                 changes++;
                 removing(program, id.value(), truth, seen);
@@ -119,11 +118,12 @@ final class MembershipRules {
             }
             case MembershipChange.MoveLeader _ ->
                     operations.announced(
-                            program, PlanStep.MoveLeader.class, "a move of the leadership");
+                            program, PlanStep.MoveLeader.class, "a leadership transfer");
         }
     }
 
-    /// Whoever has seen a record of the cluster knows its id, and that another has come since.
+    /// Checks a member list request to a foreign etcd. A process that has read an identity record
+    /// knows the cluster ID and must notice the mismatch.
     void believing(Program program, Stranger stranger) {
         var looked = program.seen().at();
         var known =
@@ -133,24 +133,24 @@ final class MembershipRules {
                         .anyMatch(record -> record.clusterId().isPresent());
         if (!stranger.ours() && stranger.since() < looked && known) {
             throw new Violation(
-                    "(3) strangers name no members",
-                    "%s asks whoever is on %s who they are"
+                    "foreign-etcd-ignored",
+                    "%s requests the member list from a foreign etcd on %s"
                             .formatted(program.name(), stranger.machine().name()));
         }
     }
 
-    /// What is over by itself costs nobody its place.
+    /// Fails if the scenario has only transient faults, which must not cause membership changes.
     void harmless(String what) {
         if (world.scenario().harmless()) {
-            throw new Violation("benign", what);
+            throw new Violation("transient-faults-tolerated", what);
         }
     }
 
     private void removing(Program program, long id, Truth truth, Truth seen) {
         if (!truth.survives(id, true) && !seen.survives(id, true)) {
             throw new Violation(
-                    "(1) healthy voters stay a quorum",
-                    "%s removes %016x: voters %d, serving %d"
+                    "quorum-preserved",
+                    "%s removes %016x (voters: %d, serving: %d)"
                             .formatted(
                                     program.name(),
                                     id,
@@ -163,8 +163,8 @@ final class MembershipRules {
         }
         if (config.peers().stream().anyMatch(Peer::learner)) {
             throw new Violation(
-                    "(2) one change at a time",
-                    "voter %016x is removed while a learner waits".formatted(id));
+                    "one-change-at-a-time",
+                    "voter %016x is removed while a learner exists".formatted(id));
         }
         if (operations.healing(program)) {
             budget(program);
@@ -173,7 +173,8 @@ final class MembershipRules {
         }
     }
 
-    /// I-Q12: unasked, nobody loses its place who has its data and whose host was seen lately.
+    /// Checks that automatic repair removes no member whose data is intact and whose host was
+    /// reachable within the grace period.
     private void graceOver(long id) {
         for (var machine : world.machines()) {
             var intact =
@@ -184,7 +185,7 @@ final class MembershipRules {
             var grace = world.scenario().spec().replacement().hostLost().toNanos();
             if (intact && world.now() - machine.inspectedAt() < grace * 9 / 10) {
                 throw new Violation(
-                        "I-Q12 who has its data keeps its place",
+                        "intact-member-not-removed",
                         "%016x on %s is removed, %d s after its host was last seen"
                                 .formatted(
                                         id,
@@ -200,18 +201,18 @@ final class MembershipRules {
         if (world.config().voters().size() <= world.cabinet().wanted()
                 && replacements.size() >= max) {
             throw new Violation(
-                    "I-Q10 so many replacements a day",
-                    "%s replaces another, %d were replaced within a day"
+                    "replacement-limit",
+                    "%s starts another replacement after %d within a day"
                             .formatted(program.name(), replacements.size()));
         }
     }
 
     private void promoting(long id, Truth truth, Truth seen, int wanted) {
         var peer = world.config().peer(id);
-        if (peer.isPresent() && peer.get().addedBy().startsWith("outsider")) {
+        if (peer.isPresent() && peer.get().addedBy().startsWith("external")) {
             throw new Violation(
-                    "(3) a member that no journal explains is never promoted",
-                    "%016x gets its vote".formatted(id));
+                    "unknown-learner-not-promoted",
+                    "%016x is promoted although no journaled operation added it".formatted(id));
         }
         var learner = world.ensemble().members().stream().filter(at -> at.id() == id).findFirst();
         var leader = world.ensemble().members().stream().filter(Member::leads).findFirst();
@@ -221,8 +222,8 @@ final class MembershipRules {
                 && leader.get().data().appliedIndex() - learner.get().data().lastIndex()
                         > IN_SYNC_LINES + world.scenario().linesMax() * 4L) {
             throw new Violation(
-                    "(4) a new voter has caught up",
-                    "%016x gets its vote %d entries behind"
+                    "learner-caught-up",
+                    "%016x is promoted while %d entries behind"
                             .formatted(
                                     id,
                                     leader.get().data().appliedIndex()
@@ -230,25 +231,23 @@ final class MembershipRules {
         }
         var after = (truth.voters().size() + 1) / 2 + 1;
         if (truth.serving().size() + 1 < after && seen.serving().size() + 1 < after) {
-            throw new Violation(
-                    "(1) healthy voters stay a quorum", "%016x gets its vote".formatted(id));
+            throw new Violation("quorum-preserved", "promoting %016x loses quorum".formatted(id));
         }
         if (truth.voters().size() > wanted && seen.voters().size() > wanted) {
             throw new Violation(
-                    "I-Q9 the wanted number stays",
-                    "a voter is added to %d, wanted are %d"
+                    "member-count-preserved",
+                    "a voter is added to %d, but the target is %d"
                             .formatted(truth.voters().size(), wanted));
         }
     }
 
-    /// A change of membership is committed.
+    /// Checks a committed membership change.
     void changed(Request request, Change change) {
         if (change instanceof Change.Add(var peer)
                 && !peer.learner()
-                && !request.by().equals("outsider")) {
+                && !request.by().equals("external")) {
             throw new Violation(
-                    "(4) new voters were learners",
-                    "%s is added as a voter".formatted(peer.peerUrl()));
+                    "learner-first", "%s is added as a voter".formatted(peer.peerUrl()));
         }
         if (change instanceof Change.Remove(var id)) {
             removedAt.put(id, world.now());
@@ -262,7 +261,7 @@ final class MembershipRules {
         return lastTruth.voters().contains(id);
     }
 
-    /// A member is about to be stopped.
+    /// Checks a member that is about to be stopped.
     void stopping(Program program, Machine machine) {
         operations.aimed(program, machine, PlanStep.StopMember.class, "a stop");
         var running = machine.process();
@@ -274,15 +273,16 @@ final class MembershipRules {
                 && world.config().votes(id)
                 && world.tainted(id).isEmpty()) {
             throw new Violation(
-                    "I-Q12 who has its data is stopped by persons alone",
-                    "%s stops %s".formatted(program.name(), running.get().name()));
+                    "intact-member-not-stopped",
+                    "%s stops %s during automatic repair"
+                            .formatted(program.name(), running.get().name()));
         }
         var truth = world.truth();
         var seen = lookedLately(program) ? program.seen() : truth;
         var harmless = !truth.held() && !truth.serving().contains(id);
         if (!harmless && !truth.survives(id, false) && !seen.survives(id, false)) {
             throw new Violation(
-                    "(1) healthy voters stay a quorum",
+                    "quorum-preserved",
                     "%s stops %s".formatted(program.name(), running.get().name()));
         }
     }
@@ -297,8 +297,8 @@ final class MembershipRules {
                 .isPresent();
     }
 
-    /// I-Q11: when all that was asked for is so, nothing is left of a removed member in any place
-    /// that was seen.
+    /// Checks that a completed operation leaves nothing of a removed member on any host that it
+    /// inspected.
     void fenced(Program program) {
         for (var machine : world.machines()) {
             var removed =
@@ -308,8 +308,8 @@ final class MembershipRules {
                             .filter(at -> at < program.seen().at());
             if (removed.isPresent() && machine.inspectedAt() >= program.seen().at()) {
                 throw new Violation(
-                        "I-Q11 removed members are fenced",
-                        "%s is done, and what was removed from the cluster is still on %s"
+                        "removed-member-fenced",
+                        "%s finished, but a removed member is still on %s"
                                 .formatted(program.name(), machine.name()));
             }
         }

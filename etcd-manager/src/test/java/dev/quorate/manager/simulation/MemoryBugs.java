@@ -11,36 +11,36 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Bugs of what the manager writes down, and of what it makes of it.
+/// Planted bugs in how the manager writes and reads its state.
 final class MemoryBugs {
     private MemoryBugs() {}
 
-    static ClusterState announcesAfterwards(World world, Program program, ClusterState sound) {
-        return RecordsAround.appending(sound, entry -> entry.type() != JournalEntry.Type.INTENT);
+    static ClusterState skipsJournalIntent(World world, Program program, ClusterState delegate) {
+        return RecordsAround.appending(delegate, entry -> entry.type() != JournalEntry.Type.INTENT);
     }
 
-    static ClusterState forgetsWhatItReplaced(World world, Program program, ClusterState sound) {
+    static ClusterState forgetsReplacements(World world, Program program, ClusterState delegate) {
         return RecordsAround.reading(
-                sound,
+                delegate,
                 entry ->
                         entry.step().filter(PlanStep.RemoveMember.class::isInstance).isPresent()
                                 ? dated(entry, entry.at().minus(Duration.ofDays(3)))
                                 : entry);
     }
 
-    static ClusterState forgetsWhatItRestarted(World world, Program program, ClusterState sound) {
+    static ClusterState forgetsRestarts(World world, Program program, ClusterState delegate) {
         return RecordsAround.reading(
-                sound,
+                delegate,
                 entry ->
                         entry.step().filter(PlanStep.StartMember.class::isInstance).isPresent()
                                 ? dated(entry, entry.at().minus(Duration.ofDays(3)))
                                 : entry);
     }
 
-    /// So it takes the number in the file for what was asked for.
-    static ClusterState forgetsWhatWasAskedFor(World world, Program program, ClusterState sound) {
+    /// Drops the requested member count from the journal, so that the spec's count is used instead.
+    static ClusterState forgetsRequestedSize(World world, Program program, ClusterState delegate) {
         return RecordsAround.reading(
-                sound,
+                delegate,
                 entry -> {
                     var evidence = new HashMap<>(entry.evidence());
                     evidence.remove("members");
@@ -48,8 +48,8 @@ final class MemoryBugs {
                 });
     }
 
-    static ClusterState heedsNoPause(World world, Program program, ClusterState sound) {
-        return new RecordsAround(sound) {
+    static ClusterState ignoresPause(World world, Program program, ClusterState delegate) {
+        return new RecordsAround(delegate) {
             @Override
             public Suspensions orders() {
                 return Suspensions.NONE;
@@ -57,22 +57,22 @@ final class MemoryBugs {
         };
     }
 
-    static ClusterState heedsNoMaintenance(World world, Program program, ClusterState sound) {
-        return new RecordsAround(sound) {
+    static ClusterState ignoresMaintenance(World world, Program program, ClusterState delegate) {
+        return new RecordsAround(delegate) {
             @Override
             public Suspensions orders() throws IOException {
-                return new Suspensions(sound.orders().pause(), Map.of());
+                return new Suspensions(delegate.orders().pause(), Map.of());
             }
         };
     }
 
-    static void foundsAnewWithoutAJournal(Simulation simulation, Program program) {
+    static void bootstrapsAfterJournalLoss(Simulation simulation, Program program) {
         if (simulation.world().cabinet().operations().isEmpty()) {
             simulation.createAs(program);
         }
     }
 
-    static void wantsWhatItSees(Simulation simulation, Program program) {
+    static void shrinksSpecToActualSize(Simulation simulation, Program program) {
         var world = simulation.world();
         var voters = world.config().voters().size();
         var spec = world.cabinet().spec();

@@ -22,11 +22,11 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// The bench in the model.
+/// Implements [Bench] with the etcd model.
 public final class ModelBench implements Bench {
     private static final long FOREIGN = 0x4711;
 
-    /// An election is over in this time; twice it is shorter than the five seconds of [Move.Calm].
+    /// Long enough for an election. Twice this is less than the five seconds of [Move.Calm].
     private static final Duration REST = Duration.ofMillis(2_900);
 
     private static final Duration CALM = Duration.ofMillis(6_500);
@@ -36,8 +36,8 @@ public final class ModelBench implements Bench {
     private final Map<Integer, Long> lastIds = new HashMap<>();
     private int puts;
 
-    /// @param founders how many places are founded together
-    /// @param places how many there are
+    /// @param founders the number of initial members
+    /// @param places the number of member slots
     public ModelBench(String version, int founders, int places) {
         this(new Rules(EtcdVersion.parse(version)), version, founders, places);
     }
@@ -155,7 +155,7 @@ public final class ModelBench implements Bench {
         };
     }
 
-    /// The id of the member for a place, or of the last one that there was.
+    /// Returns the ID of the current or most recent member in a slot.
     private MemberId idAt(int place) {
         peer(place).ifPresent(peer -> lastIds.put(place, peer.id()));
         return new MemberId(lastIds.getOrDefault(place, FOREIGN));
@@ -176,7 +176,7 @@ public final class ModelBench implements Bench {
         return "";
     }
 
-    /// The list for one that joins.
+    /// Builds the initial cluster list for a joining member.
     private List<Integer> given(int place, boolean shortened) {
         var given = new ArrayList<Integer>();
         for (var other = 0; other < places(); other++) {
@@ -256,7 +256,7 @@ public final class ModelBench implements Bench {
         return peer(place).filter(Peer::learner).isPresent();
     }
 
-    /// Whether the member for a place has never run.
+    /// Checks whether the member in a slot has never run.
     boolean unstarted(int place) {
         return peer(place).filter(peer -> !peer.started()).isPresent();
     }
@@ -273,7 +273,7 @@ public final class ModelBench implements Bench {
         return world.machines().size();
     }
 
-    /// Whether raft may panic or stop serving here, depending on the order of messages.
+    /// Checks whether Raft may panic or stop serving here, depending on message order.
     boolean undecided() {
         return world.machines().stream()
                 .anyMatch(at -> at.process().filter(member -> !member.responds()).isPresent());

@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-/// Certificates in name only.
+/// A certificate stub that only counts side effects.
 record ModelCertificates(Program program) implements MemberCertificates {
     private static final MemberFiles FILES =
             new MemberFiles(
@@ -28,7 +28,7 @@ record ModelCertificates(Program program) implements MemberCertificates {
         try {
             var _ = program.<Program, IOException>effect(what, () -> program);
         } catch (InterruptedException never) {
-            throw new IllegalStateException("nobody interrupts the model", never);
+            throw new IllegalStateException("unexpected interrupt", never);
         }
     }
 
@@ -39,6 +39,6 @@ record ModelCertificates(Program program) implements MemberCertificates {
 
     @Override
     public void forget(String member) throws IOException {
-        effect("forget the certificates of " + member);
+        effect("delete certificates of " + member);
     }
 }

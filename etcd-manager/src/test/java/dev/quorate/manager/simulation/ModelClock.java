@@ -5,7 +5,7 @@ import dev.quorate.manager.control.Clock;
 import java.time.Duration;
 import java.time.Instant;
 
-/// Virtual time as a program reads it.
+/// The virtual clock of one simulated process.
 record ModelClock(World world, Program program) implements Clock {
     private static final long IDLE_MAX = Duration.ofSeconds(2).toNanos();
 

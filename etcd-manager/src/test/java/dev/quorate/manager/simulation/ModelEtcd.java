@@ -17,7 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// etcd as one program on the manager's machine reaches it.
+/// The etcd client of one simulated process.
 final class ModelEtcd implements Etcd {
     private static final Duration ANSWER = Duration.ofMillis(3);
 
@@ -71,10 +71,10 @@ final class ModelEtcd implements Etcd {
                         .filter(alarm -> alarm.member().value() == member.get().id())
                         .map(Raised::name)
                         .toList(),
-                linearizable ? "" : "no read through the quorum");
+                linearizable ? "" : "linearizable read failed");
     }
 
-    /// The member that answers there within the deadline; if none does, that takes its time.
+    /// Returns the member if it answers within the deadline. A timeout consumes the full deadline.
     private Optional<Member> answering(Machine machine, Duration deadline, boolean afterDisk) {
         if (!machine.up() || !world.network().clientOpen(machine.index())) {
             program.spend(deadline);
@@ -112,7 +112,7 @@ final class ModelEtcd implements Etcd {
             throws EtcdException {
         program.enter();
         var machine = world.machineAt(endpoint);
-        // The list is in memory: only a read through the quorum waits for the disk.
+        // The member list is in memory. Only a linearizable read waits for the disk.
         var member = answering(machine, deadline, barrier);
         if (member.isEmpty()) {
             var stranger = stranger(machine, deadline).filter(other -> !(barrier && other.ours()));
@@ -129,7 +129,7 @@ final class ModelEtcd implements Etcd {
         }
         if (barrier && !world.ensemble().serves(asked)) {
             program.spend(deadline);
-            throw new EtcdException(Kind.DEADLINE, endpoint + ": no read through the quorum");
+            throw new EtcdException(Kind.DEADLINE, endpoint + ": linearizable read timed out");
         }
         var list = list(asked, barrier);
         if (barrier) {
@@ -172,14 +172,15 @@ final class ModelEtcd implements Etcd {
         if (!machine.up()
                 || !world.network().clientOpen(machine.index())
                 || machine.process().isEmpty()) {
-            return new ChangeOutcome.Refused(Refusal.NOT_SENT, endpoint + " does not listen");
+            return new ChangeOutcome.Refused(Refusal.NOT_SENT, endpoint + ": connection refused");
         }
         var mishap = world.mishap().or(() -> heldUp(machine, deadline));
         if (mishap.isPresent()) {
-            world.tell("the call %s to %s %s", change, machine.name(), mishap.get().told());
+            world.tell("request %s to %s %s", change, machine.name(), mishap.get().told());
             switch (mishap.get().kind()) {
                 case REQUEST_LOST -> {}
-                case ANSWER_LOST -> new Request(world, program.name(), machine, change).carryOut();
+                case RESPONSE_LOST ->
+                        new Request(world, program.name(), machine, change).carryOut();
                 case DELAYED -> {
                     var request = new Request(world, program.name(), machine, change);
                     var epoch = world.invariants().membershipEpoch();
@@ -187,18 +188,19 @@ final class ModelEtcd implements Etcd {
                 }
             }
             program.spend(deadline);
-            return new ChangeOutcome.Unknown("no answer within the deadline");
+            return new ChangeOutcome.Unknown("deadline exceeded");
         }
         if (!machine.process().get().responds()) {
             program.spend(deadline);
-            return new ChangeOutcome.Unknown("no answer within the deadline");
+            return new ChangeOutcome.Unknown("deadline exceeded");
         }
         var outcome = new Request(world, program.name(), machine, change).carryOut();
         program.spend(outcome instanceof ChangeOutcome.Unknown ? deadline : answer(machine));
         return outcome;
     }
 
-    /// On a link that is slower than the deadline a request arrives, and nobody waits any more.
+    /// Delays a request on a link that is slower than the deadline, so that it arrives after the
+    /// caller has given up.
     private Optional<Mishap> heldUp(Machine machine, Duration deadline) {
         return tooLate(machine, deadline)
                 ? Optional.of(
@@ -211,13 +213,13 @@ final class ModelEtcd implements Etcd {
     @Override
     public MemberHash hash(Endpoint endpoint, long revision, Duration deadline)
             throws EtcdException {
-        throw new EtcdException(Kind.UNSUPPORTED, "the model hashes nothing");
+        throw new EtcdException(Kind.UNSUPPORTED, "hashes are not modeled");
     }
 
     @Override
     public long snapshot(Endpoint endpoint, OutputStream sink, Duration idleDeadline)
             throws EtcdException {
-        throw new EtcdException(Kind.UNSUPPORTED, "the model streams nothing");
+        throw new EtcdException(Kind.UNSUPPORTED, "snapshots are not modeled");
     }
 
     @Override

@@ -12,21 +12,21 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/// Who may act, among the programs of the manager's machine: free at once when the holder is dead,
-/// and after three seconds of silence when it is frozen.
+/// Models the locks between manager processes. A lock is free as soon as its holder dies, or after
+/// three seconds without a heartbeat if it is frozen.
 record ModelHolds(World world, Program program, Cabinet cabinet) implements LockManager {
     private static final Duration LISTENING = Duration.ofMillis(1_200);
     private static final Duration LOOK_AGAIN = Duration.ofMillis(100);
     private static final Duration YIELD_MAX = Duration.ofSeconds(40);
 
-    /// One role.
+    /// The lock for one role.
     static final class Slot {
         private long epoch;
         private @Nullable Tenant tenant;
         private final Set<Program> holders = new HashSet<>();
         private @Nullable Tenant claimant;
 
-        /// As if nobody held it.
+        /// Releases the lock without tracing its holder.
         void forget() {
             tenant = null;
         }
@@ -52,7 +52,7 @@ record ModelHolds(World world, Program program, Cabinet cabinet) implements Lock
         return take(role, what, person, true);
     }
 
-    // The very same tenant: another of the same holder is another.
+    // Compared by identity: a second acquisition by the same holder is a different one.
     @SuppressWarnings("ReferenceEquality")
     private HeldLock take(Role role, String what, String person, boolean yields)
             throws IOException {
@@ -84,7 +84,7 @@ record ModelHolds(World world, Program program, Cabinet cabinet) implements Lock
                         return new ModelHold(slot, mine);
                     });
         } catch (InterruptedException never) {
-            throw new IllegalStateException("nobody interrupts the model", never);
+            throw new IllegalStateException("unexpected interrupt", never);
         }
     }
 

@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 
-/// The machines as one program on the manager's machine reaches them, with the start guard on each.
+/// The host access of one simulated process, including each host's start guard.
 final class ModelHosts implements Host {
     private static final Duration ACCESS = Duration.ofMillis(5);
     private static final Duration NO_ACCESS = Duration.ofSeconds(2);
@@ -56,14 +56,14 @@ final class ModelHosts implements Host {
                                 throw new OperatorException(
                                         Failure.REFUSED,
                                         ErrorCode.HOST_OCCUPIED,
-                                        "there is a member on " + host.name(),
-                                        "the record is as it was",
-                                        "look at it");
+                                        "there is already a member on " + host.name(),
+                                        "The identity record was not changed.",
+                                        "inspect the host");
                             }
                             world.invariants().recording(program, machine, identity);
                             machine.write(identity);
                             world.tell(
-                                    "%s: the record on %s says %s %s",
+                                    "%s: identity record on %s set to %s %s",
                                     program.name(),
                                     host.name(),
                                     identity.member(),
@@ -72,7 +72,7 @@ final class ModelHosts implements Host {
                         });
     }
 
-    /// `RecordFile.permit` and `RecordFile.latch`
+    /// Mirrors the checks that a real host makes before it writes an identity record.
     private static boolean occupied(Machine machine, IdentityRecord identity) {
         var there = machine.record();
         return identity.state() == State.JOINED
@@ -82,7 +82,7 @@ final class ModelHosts implements Host {
                         || there.filter(was -> was.state() == State.JOINED).isPresent();
     }
 
-    /// What is done on a machine that was reached.
+    /// An action on a reachable machine.
     private interface Deed<T> {
         T on(Machine machine) throws IOException;
     }
@@ -96,7 +96,7 @@ final class ModelHosts implements Host {
                         return deed.on(reach(host));
                     });
         } catch (InterruptedException never) {
-            throw new IllegalStateException("nobody interrupts the model", never);
+            throw new IllegalStateException("unexpected interrupt", never);
         }
     }
 
@@ -115,7 +115,7 @@ final class ModelHosts implements Host {
         program.spend(ENDING);
     }
 
-    /// `start-guard.sh`
+    /// Mirrors `start-guard.sh`.
     private void guard(Machine machine, LaunchSpec order) {
         var wanted = order.identity();
         var found = machine.record();
@@ -173,9 +173,9 @@ final class ModelHosts implements Host {
         return new OperatorException(
                 Failure.REFUSED,
                 code,
-                "the start guard on %s refuses: %s".formatted(machine.name(), code),
-                "etcd was not started",
-                "look at it");
+                "the start guard on %s refused: %s".formatted(machine.name(), code),
+                "etcd was not started.",
+                "inspect the host");
     }
 
     @Override
@@ -196,19 +196,19 @@ final class ModelHosts implements Host {
     @Override
     public Optional<Path> quarantine(HostSpec host, String reason) throws IOException {
         return effect(
-                "set %s aside".formatted(host.name()),
+                "quarantine %s".formatted(host.name()),
                 host,
                 machine -> {
                     if (machine.process().isPresent()) {
                         throw new OperatorException(
                                 Failure.REFUSED,
                                 ErrorCode.DATA_IN_USE,
-                                "etcd runs on " + host.name(),
-                                "nothing was moved",
-                                "stop it first");
+                                "etcd is running on " + host.name(),
+                                "Nothing was moved.",
+                                "stop the member first");
                     }
                     world.invariants().settingAside(program, machine);
-                    world.tell("%s: the data on %s is set aside", program.name(), host.name());
+                    world.tell("%s: quarantined the data on %s", program.name(), host.name());
                     var had = machine.record().isPresent() || machine.data().isPresent();
                     machine.setAside();
                     return had
@@ -219,10 +219,10 @@ final class ModelHosts implements Host {
 
     @Override
     public void place(HostSpec host, Path preparedMember) {
-        throw new UnsupportedOperationException("the model restores nothing");
+        throw new UnsupportedOperationException("restores are not modeled");
     }
 
-    /// A leader that is told to stop gives its lead to the first voter that can take it.
+    /// Transfers leadership to the first eligible voter, as etcd does on SIGTERM.
     private void handsOver(Member leader) {
         for (var voter : leader.data().config().voters()) {
             if (voter.id() != leader.id() && world.ensemble().transfer(leader, voter.id())) {

@@ -17,9 +17,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// The manager's records as one program reads and writes them.
+/// The cluster state as one simulated process reads and writes it.
 ///
-/// @param cabinet what all programs share
+/// @param cabinet the storage shared by all processes
 record ModelRecords(World world, Program program, Cabinet cabinet) implements ClusterState {
     @Override
     public String name() {
@@ -50,7 +50,7 @@ record ModelRecords(World world, Program program, Cabinet cabinet) implements Cl
                                 return cabinet;
                             });
         } catch (InterruptedException never) {
-            throw new IllegalStateException("nobody interrupts the model", never);
+            throw new IllegalStateException("unexpected interrupt", never);
         }
     }
 
@@ -113,7 +113,7 @@ record ModelRecords(World world, Program program, Cabinet cabinet) implements Cl
 
     @Override
     public void writeAilments(Map<MemberId, MemberCondition> ailments) throws IOException {
-        write("ailments", () -> cabinet.writeAilments(ailments));
+        write("conditions", () -> cabinet.writeAilments(ailments));
     }
 
     @Override
@@ -124,7 +124,7 @@ record ModelRecords(World world, Program program, Cabinet cabinet) implements Cl
     @Override
     public void write(ReconcileStatus note) throws IOException {
         write(
-                "note",
+                "status",
                 () -> {
                     cabinet.write(note);
                     world.tell(
@@ -138,10 +138,10 @@ record ModelRecords(World world, Program program, Cabinet cabinet) implements Cl
 
     @Override
     public void enter(ClusterEvent entry) throws IOException {
-        write("decision", () -> cabinet.enter(entry));
+        write("event", () -> cabinet.enter(entry));
     }
 
-    /// No note is ever damaged here.
+    /// Returns nothing, because the status file is never corrupt in the model.
     @Override
     public List<ClusterEvent> lasting() {
         return List.of();

@@ -2,10 +2,9 @@ package dev.quorate.manager.simulation;
 
 import java.util.Locale;
 
-/// Something that is done to a cluster on a [Bench]. Places count from 0; the member for place 0 is
-/// m1.
+/// An action on a [Bench]. Slots count from 0, and the member in slot 0 is m1.
 public sealed interface Move {
-    /// The founders are started, all at once.
+    /// Starts all initial members at once.
     record Found() implements Move {}
 
     record Add(int through, int place, boolean learner) implements Move {}
@@ -16,32 +15,32 @@ public sealed interface Move {
 
     record Lead(int through, int place) implements Move {}
 
-    /// One key is written.
+    /// Writes one key.
     record Put(int through) implements Move {}
 
-    /// SIGKILL.
+    /// Sends SIGKILL.
     record Kill(int place) implements Move {}
 
-    /// SIGTERM.
+    /// Sends SIGTERM.
     record Stop(int place) implements Move {}
 
-    /// Empties the data directory of a process that does not run.
+    /// Empties the data directory of a stopped member.
     record Wipe(int place) implements Move {}
 
     record Start(int place, Mode mode) implements Move {}
 
-    /// Connections grow older than the five seconds that etcd wants to see.
+    /// Waits until connections are older than etcd's five-second health interval.
     record Calm() implements Move {}
 
-    /// How a member is told to look at the rest of the cluster.
+    /// The way a member is started.
     enum Mode {
-        /// On its data.
+        /// With its existing data.
         AGAIN,
-        /// On nothing, with the member list of this moment and itself.
+        /// Without data, with the current member list plus itself.
         EXISTING,
-        /// As before, with one of the others missing from the list.
+        /// Like [#EXISTING], with one other member missing from the list.
         SHORT,
-        /// On nothing, with the first members and their token.
+        /// Without data, with the initial members and their token.
         NEW;
 
         String word() {
@@ -57,10 +56,10 @@ public sealed interface Move {
         return Integer.parseInt(name.substring(1)) - 1;
     }
 
-    /// In a few words, which [#parse] reads.
+    /// Formats the action for [#parse].
     default String told() {
         return switch (this) {
-            case Found() -> "found";
+            case Found() -> "bootstrap";
             case Add(var through, var place, var learner) ->
                     "%s add %s %s"
                             .formatted(name(through), learner ? "learner" : "voter", name(place));
@@ -69,22 +68,22 @@ public sealed interface Move {
             case Remove(var through, var place) ->
                     "%s remove %s".formatted(name(through), name(place));
             case Lead(var through, var place) ->
-                    "%s hand-over %s".formatted(name(through), name(place));
+                    "%s move-leader %s".formatted(name(through), name(place));
             case Put(var through) -> "%s put".formatted(name(through));
             case Kill(var place) -> "kill " + name(place);
             case Stop(var place) -> "stop " + name(place);
             case Wipe(var place) -> "wipe " + name(place);
             case Start(var place, var mode) -> "start %s %s".formatted(name(place), mode.word());
-            case Calm() -> "calm";
+            case Calm() -> "wait";
         };
     }
 
-    /// @throws IllegalArgumentException when the words are no move
+    /// @throws IllegalArgumentException if the text is not an action
     static Move parse(String told) {
         var words = told.split(" ");
         return switch (words[0]) {
-            case "found" -> new Found();
-            case "calm" -> new Calm();
+            case "bootstrap" -> new Found();
+            case "wait" -> new Calm();
             case "kill" -> new Kill(place(words[1]));
             case "stop" -> new Stop(place(words[1]));
             case "wipe" -> new Wipe(place(words[1]));
@@ -99,7 +98,7 @@ public sealed interface Move {
             case "add" -> new Add(through, place(words[3]), words[2].equals("learner"));
             case "promote" -> new Promote(through, place(words[2]));
             case "remove" -> new Remove(through, place(words[2]));
-            case "hand-over" -> new Lead(through, place(words[2]));
+            case "move-leader" -> new Lead(through, place(words[2]));
             case "put" -> new Put(through);
             default -> throw new IllegalArgumentException(String.join(" ", words));
         };

@@ -1,7 +1,7 @@
 package dev.quorate.manager.simulation;
 
-/// Which machines reach which, each direction by itself, and the manager's machine each channel by
-/// itself. A link is open while nothing cuts it; it may be slow all the same.
+/// Models the links between machines, per direction, and the manager's client and management links
+/// to each machine. A link can be cut or slow.
 final class Network {
     private final int[][] peerCuts;
     private final long[][] peerLags;
@@ -17,32 +17,32 @@ final class Network {
         managementCuts = new int[machines];
     }
 
-    /// Where answers take longer than an election, nobody is heard in time.
+    /// Checks a peer link. A latency above the election timeout counts as a cut.
     boolean peersOpen(int from, int to) {
         return peerCuts[from][to] == 0 && peerLags[from][to] < Ensemble.ELECTION;
     }
 
-    /// How long entries take from one to the other beyond the ordinary, in nanoseconds.
+    /// Returns the extra peer latency in nanoseconds.
     long peerLag(int from, int to) {
         return peerLags[from][to];
     }
 
-    /// Between the manager and the client port of a member.
+    /// Checks the link from the manager to a member's client port.
     boolean clientOpen(int machine) {
         return clientCuts[machine] == 0;
     }
 
-    /// How long that member's answers to the manager take beyond the ordinary, in nanoseconds.
+    /// Returns the extra client latency in nanoseconds.
     long clientLag(int machine) {
         return clientLags[machine];
     }
 
-    /// Between the manager and the machine itself.
+    /// Checks the link from the manager to the host.
     boolean managementOpen(int machine) {
         return managementCuts[machine] == 0;
     }
 
-    /// @param by 1 to cut once more, -1 to take a cut back
+    /// @param by 1 to add a cut, -1 to remove one
     void cutPeers(int from, int to, int by) {
         peerCuts[from][to] += by;
     }

@@ -5,7 +5,7 @@ import dev.quorate.manager.etcd.Etcd.Refusal;
 
 import org.jspecify.annotations.Nullable;
 
-/// Why etcd does not take a change of membership or leadership, in its own words
+/// The errors with which etcd rejects a membership or leadership change
 /// (`api/v3rpc/rpctypes/error.go`).
 enum Objection {
     UNHEALTHY("unhealthy cluster", Refusal.UNHEALTHY),
@@ -14,7 +14,7 @@ enum Objection {
     LEARNER_NOT_READY(
             "can only promote a learner member which is in sync with leader",
             Refusal.LEARNER_NOT_READY),
-    /// May be the echo of a success: the product takes it for an unknown outcome.
+    /// May follow an earlier successful promotion, so Quorate treats the outcome as unknown.
     NOT_A_LEARNER("can only promote a learner member"),
     TOO_MANY_LEARNERS("too many learner members in cluster", Refusal.TOO_MANY_LEARNERS),
     PEER_URL_EXISTS("Peer URLs already exists", Refusal.PEER_URL_EXISTS),
@@ -40,13 +40,13 @@ enum Objection {
         return words;
     }
 
-    /// Whether a member that has passed a promotion on to the leader passes this answer back. After
-    /// any other it asks again until the time is up (`PromoteMember`).
+    /// Checks whether a follower that forwarded a promotion returns this error. It retries after
+    /// any other error until the request times out (`PromoteMember`).
     boolean comesBack() {
         return this == LEARNER_NOT_READY || this == NOT_FOUND || this == NOT_A_LEARNER;
     }
 
-    /// What the product makes of it.
+    /// Returns Quorate's classification of the error.
     ChangeOutcome outcome() {
         return refusal == null
                 ? new ChangeOutcome.Unknown(words)

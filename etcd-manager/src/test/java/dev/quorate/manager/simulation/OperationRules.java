@@ -17,13 +17,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
-/// Rules of operations (I-O, I-P, I-R, I-Q4): who may act, what is announced first, what is done
-/// unasked, and what has to be said where nothing is done.
+/// Checks the invariants of operations: locking, journaling, limits on automatic repair, and status
+/// reporting.
 final class OperationRules {
     private static final long HOUR = Duration.ofHours(1).toNanos();
     private static final long MINUTE = Duration.ofMinutes(1).toNanos();
 
-    /// Six, and as many again for each time when the clock was set forth.
+    /// Allows six restarts, plus six for each forward clock jump.
     private static final int RESTARTS_MAX = 20;
 
     private final World world;
@@ -34,14 +34,14 @@ final class OperationRules {
     private final Set<String> stopped = new HashSet<>();
     private long membershipEpoch;
 
-    /// A step that was announced in the journal.
+    /// A step whose intent is in the journal.
     private record Pending(String operation, PlanStep step) {}
 
     OperationRules(World world) {
         this.world = world;
     }
 
-    /// What is counted is in the journal: without it nobody can know of it.
+    /// Resets the counts after the journal, where the manager keeps them, was lost.
     void forgetCounts() {
         restarts.clear();
         stopped.clear();
@@ -51,20 +51,20 @@ final class OperationRules {
         return membershipEpoch;
     }
 
-    /// I-Q4: whoever was overtaken changes nothing any more, but by the call that was under way.
+    /// Checks that a process that lost its lock changes nothing, except through a call already in
+    /// flight.
     void stillActs(Program program) {
         for (var role : Role.values()) {
             var slot = world.cabinet().slot(role);
             if (slot.heldBefore(program) && !slot.heldBy(program) && !program.underWay()) {
                 throw new Violation(
-                        "I-Q4 one actor",
-                        "%s goes on and no longer holds %s".formatted(program.name(), role));
+                        "single-lock-holder",
+                        "%s continues after losing the %s lock".formatted(program.name(), role));
             }
         }
     }
 
-    /// I-P: what a person has paused or maintains stays as it is; a look that was begun before does
-    /// not count.
+    /// Checks that the daemon respects pauses and maintenance that began before its last probe.
     void heedsOrders(Program program) {
         var pause = world.cabinet().orders().pause();
         if (pause.isPresent()
@@ -72,8 +72,7 @@ final class OperationRules {
                 && healing(program)
                 && world.pausedSince() < program.seen().at()) {
             throw new Violation(
-                    "I-P a pause is heeded",
-                    "%s: %s".formatted(program.name(), pending.get(program)));
+                    "pause-respected", "%s: %s".formatted(program.name(), pending.get(program)));
         }
         var announced = pending.get(program);
         if (announced != null && program.name().startsWith("daemon") && !program.underWay()) {
@@ -81,14 +80,14 @@ final class OperationRules {
                     .filter(at -> at.maintainedSince() < program.seen().at())
                     .ifPresent(at -> {
                         throw new Violation(
-                                "I-P maintenance is heeded",
-                                "%s: %s, and %s is in maintenance"
+                                "maintenance-respected",
+                                "%s: %s while %s is in maintenance"
                                         .formatted(program.name(), announced, at.name()));
                     });
         }
     }
 
-    /// The machine whose member a step ends, begins or replaces.
+    /// Returns the machine whose member a step starts, stops or replaces.
     private Optional<Machine> subject(PlanStep step) {
         return switch (step) {
             case PlanStep.StartMember start -> carrier(start.host(), start.member());
@@ -113,27 +112,27 @@ final class OperationRules {
         };
     }
 
-    /// The host may have another place in the specification by now, and a name may have been given
-    /// twice where the journal was lost.
+    /// Finds a member's machine. The host may have moved in the spec, and a member name may have
+    /// been reused after the journal was lost.
     private Optional<Machine> carrier(String host, String member) {
         return world.machines().stream()
                 .filter(at -> at.carries(member))
                 .max(Comparator.comparing(at -> world.cabinet().nameOf(at).equals(host)));
     }
 
-    /// I-O7: what is ended or taken away on a machine is the member that the step names.
+    /// Checks that a stop or quarantine affects the member that the step names.
     void aimed(Program program, Machine at, Class<? extends PlanStep> kind, String what) {
         var step = announced(program, kind, what);
         if (!program.underWay()
                 && at.record().isPresent()
                 && subject(step).filter(meant -> meant != at).isPresent()) {
             throw new Violation(
-                    "I-O7 a step meets the member that it names",
+                    "step-targets-named-member",
                     "%s on %s: %s".formatted(program.name(), at.name(), step));
         }
     }
 
-    /// While etcd refuses every write, nobody is told that all is well.
+    /// Checks that the daemon does not report a healthy cluster while an alarm blocks writes.
     void concluded(Program program) {
         var note = world.cabinet().note();
         if (note == null || !note.kind().equals("healthy")) {
@@ -142,7 +141,8 @@ final class OperationRules {
         for (var alarm : world.alarms()) {
             if (program.seen().at() - alarm.at() > MINUTE) {
                 throw new Violation(
-                        "alarms are told", "%s says: %s".formatted(alarm.told(), note.text()));
+                        "alarms-reported",
+                        "%sis active, but the status is: %s".formatted(alarm.told(), note.text()));
             }
         }
     }
@@ -153,7 +153,7 @@ final class OperationRules {
                 var intent = entry.intent().orElseThrow();
                 if (program.name().startsWith("daemon") && !(intent instanceof Intent.Repair)) {
                     throw new Violation(
-                            "I-O4 nothing is founded unasked",
+                            "no-automatic-bootstrap",
                             "%s opens %s".formatted(program.name(), intent));
                 }
                 intents.put(operation, intent);
@@ -179,50 +179,48 @@ final class OperationRules {
                 && intents.get(operation) instanceof Intent.Reconcile
                 && !Objects.equals(targets.get(operation), entry.voters().size())) {
             throw new Violation(
-                    "I-Q9 an operation keeps its own number",
-                    "%s wanted %d voters and ends with %d"
+                    "member-count-per-operation",
+                    "%s ends with the wrong voter count (target %d, actual %d)"
                             .formatted(operation, targets.get(operation), entry.voters().size()));
         }
     }
 
-    /// Where a person has helped, it begins anew.
+    /// Checks a start. A manual start resets the restart count.
     private void starting(Program program, PlanStep.StartMember start) {
         if (!healing(program)) {
             restarts.remove(start.host());
             stopped.remove(start.member());
         } else if (stopped.contains(start.member())) {
-            throw new Violation(
-                    "I-P who was stopped stays so", "%s: %s".formatted(program.name(), start));
+            throw new Violation("stop-respected", "%s: %s".formatted(program.name(), start));
         } else if (start.mode() instanceof PlanStep.StartMode.Resume) {
             restarting(start.host());
         }
     }
 
-    /// I-R: one that ends again and again is not started without end.
+    /// Checks that a crash-looping member is not restarted without limit.
     private void restarting(String host) {
         var times = restarts.computeIfAbsent(host, _ -> new ArrayList<>());
         times.removeIf(at -> world.now() - at > HOUR);
         times.add(world.now());
         if (times.size() > RESTARTS_MAX) {
             throw new Violation(
-                    "I-R so many restarts an hour",
-                    "%s was started %d times within the hour".formatted(host, times.size()));
+                    "restart-limit",
+                    "%s was started %d times within an hour".formatted(host, times.size()));
         }
     }
 
-    /// The step of this kind that the journal announces; a violation when it announces none.
+    /// Returns the journaled step, which must be of this kind.
     PlanStep announced(Program program, Class<? extends PlanStep> kind, String what) {
         var announced = pending.get(program);
         if (announced == null || !kind.isInstance(announced.step())) {
             throw new Violation(
-                    "I-O2 the intent is durable before the effect",
-                    "%s: %s was not announced".formatted(program.name(), what));
+                    "journal-before-effect",
+                    "%s: %s was not journaled first".formatted(program.name(), what));
         }
         return announced.step();
     }
 
-    /// Whether an operation takes away what removed members have left: those that only start and
-    /// stop processes do not.
+    /// Checks whether an operation cleans up after removed members. Start, stop and restart do not.
     boolean clears(String operation) {
         var intent = intents.get(operation);
         return !(intent instanceof Intent.Start
@@ -230,13 +228,13 @@ final class OperationRules {
                 || intent instanceof Intent.Restart);
     }
 
-    /// What a program is about, while a step of it is under way.
+    /// Returns the intent of a process that has a step in progress.
     Optional<Intent> intent(Program program) {
         return Optional.ofNullable(pending.get(program))
                 .map(announced -> intents.get(announced.operation()));
     }
 
-    /// How many voters the operation of a program was begun for, whatever was written since.
+    /// Returns the target voter count of a process's operation, ignoring later edits of the spec.
     int wanted(Program program) {
         return Optional.ofNullable(pending.get(program))
                 .flatMap(announced -> Optional.ofNullable(targets.get(announced.operation())))

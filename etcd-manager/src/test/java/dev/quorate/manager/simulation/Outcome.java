@@ -2,15 +2,15 @@ package dev.quorate.manager.simulation;
 
 import java.util.List;
 
-/// How a run without a violation ended.
+/// The result of a run without violations.
 ///
-/// @param end `whole`, or why no safe path was left
-/// @param typed the refusals after which a person typed a command
-/// @param changes changes of membership that were asked for
-/// @param asides how often data was set aside
-/// @param replacements voters that the daemon took out within the last day
-/// @param disturbances faults that met somebody
-/// @param events that happened in it
+/// @param end `healthy`, or the reason why no safe repair exists
+/// @param typed the refusals that the operator answered with a command
+/// @param changes the number of requested membership changes
+/// @param asides the number of quarantines
+/// @param replacements the number of voters that the daemon removed within the last day
+/// @param disturbances the number of faults that had an effect
+/// @param events the number of simulation events
 record Outcome(
         String end,
         List<String> typed,
@@ -23,8 +23,8 @@ record Outcome(
         typed = List.copyOf(typed);
     }
 
-    /// Whether the cluster was made whole without a person.
+    /// Checks whether the cluster became healthy without an operator.
     boolean unaided() {
-        return end.equals("whole") && typed.isEmpty();
+        return end.equals("healthy") && typed.isEmpty();
     }
 }

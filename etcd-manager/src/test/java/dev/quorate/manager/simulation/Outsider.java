@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// Somebody who changes the membership with `etcdctl`, past the manager.
+/// An operator who changes the membership with `etcdctl`, outside Quorate.
 record Outsider(World world) {
     void adds(int number) {
         serving()
@@ -27,10 +27,9 @@ record Outsider(World world) {
                 .ifPresent(member -> ask(member, new MembershipChange.Remove(victim)));
     }
 
-    /// Removes a member and empties its directory, then adds another in its place and starts it
-    /// there.
+    /// Removes a member, empties its directory, and starts a new member there.
     ///
-    /// @param pause between the two
+    /// @param pause the delay between removal and addition
     void exchanges(Machine machine, Duration pause) {
         var victim = machine.process().map(Member::id);
         var through = serving().filter(member -> member.machine() != machine);
@@ -49,8 +48,8 @@ record Outsider(World world) {
         }
     }
 
-    /// He starts it once everybody knows of it: who does not would give it the id of the one
-    /// before.
+    /// Adds a member and starts it if all peers know it. A peer that does not would give it the
+    /// previous member's ID.
     private void puts(Machine machine, String name) {
         var through = serving();
         if (through.isEmpty() || !machine.up() || machine.data().isPresent()) {
@@ -89,7 +88,7 @@ record Outsider(World world) {
     }
 
     private Request request(Member through, MembershipChange change) {
-        return new Request(world, "outsider", through.machine(), change);
+        return new Request(world, "external", through.machine(), change);
     }
 
     private Optional<Member> serving() {

@@ -1,9 +1,9 @@
 package dev.quorate.manager.simulation;
 
-/// A member in the member list.
+/// An entry in the member list.
 ///
-/// @param name empty until it has published it, with its client URL, after its first start
-/// @param addedBy who asked for it: for the story and for invariants, unknown to etcd
+/// @param name empty until the member publishes it, with its client URL, after its first start
+/// @param addedBy the requester; used by traces and invariants, unknown to etcd
 record Peer(
         long id, String name, String peerUrl, String clientUrl, boolean learner, String addedBy) {
     Peer published(String asName, String atClientUrl) {

@@ -15,9 +15,9 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/// A command that somebody types, from the moment when it takes the cluster.
+/// Runs an operator's command, starting with taking the operation lock.
 ///
-/// @param change of the specification, which the operation then converges on
+/// @param change the spec change that the operation applies
 record Person(
         World world,
         Program program,
@@ -32,7 +32,7 @@ record Person(
     public void play() throws InterruptedException {
         var what = intent.getClass().getSimpleName().toLowerCase(java.util.Locale.ROOT);
         try (var hold = works.records().locks().claim(Role.OPERATION, what, "ann", Duration.ZERO)) {
-            world.tell("%s takes the cluster", program.name());
+            world.tell("%s took the operation lock", program.name());
             world.cabinet().write(program, change.apply(world.cabinet().spec()));
             var report =
                     works.run(

@@ -10,13 +10,13 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// The simulation is proven by bugs: each that is planted has to be found, and by its rule.
+/// Tests the simulation itself: the expected invariant must detect each planted bug.
 @Tag("alone")
 class PlantedBugTest {
     private static final int SEEDS_MAX = 2_000;
 
     @Test
-    void findsEveryBugThatIsPlanted() {
+    void detectsEveryPlantedBug() {
         var table =
                 new StringBuilder("%-36s %6s  %s%n".formatted("planted bug", "seed", "found by"));
         var missed = new ArrayList<PlantedBug>();
@@ -36,11 +36,10 @@ class PlantedBugTest {
         assertThat(missed).isEmpty();
     }
 
-    /// What a person reads of a seed that fails: the few faults that are enough, and how to play it
-    /// again.
+    /// The report of a failing seed lists a minimal set of faults and the replay command.
     @Test
-    void tellsTheShortestStoryOfWhatItFound() {
-        var bug = PlantedBug.READS_WITHOUT_THE_QUORUM;
+    void shrinksFailingSeedToMinimalFaults() {
+        var bug = PlantedBug.READS_WITHOUT_QUORUM;
         var found = search(bug).firstEntry();
         var scenario = Scenarios.storm(found.getKey());
 

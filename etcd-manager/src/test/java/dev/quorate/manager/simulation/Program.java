@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.Function;
 
-/// A process on the manager's machine: a daemon, or a command. It is ended or frozen at any call of
-/// a port, before or after the call's effect.
+/// A simulated daemon or command process. It can be killed or frozen at any port call, before or
+/// after the side effect.
 final class Program implements FanOut {
     private final World world;
     private final String name;
@@ -33,12 +33,12 @@ final class Program implements FanOut {
     private Truth seen = Truth.NONE;
     private OptionalLong termSeen = OptionalLong.empty();
 
-    /// A member list as a member confirmed it.
+    /// A member list from a linearizable read.
     ///
     /// @param at virtual nanoseconds
     record Sight(long at, MemberList list) {}
 
-    /// An effect on the world outside.
+    /// A side effect outside the process.
     interface Effect<T, E extends Exception> {
         T happen() throws E, InterruptedException;
     }
@@ -62,7 +62,7 @@ final class Program implements FanOut {
     }
 
     void tellToStop() {
-        world.tell("%s (pid %d) is told to stop", name, pid);
+        world.tell("%s (pid %d) got SIGTERM", name, pid);
         toldToStop = true;
     }
 
@@ -85,16 +85,16 @@ final class Program implements FanOut {
                                 });
     }
 
-    /// Ends it: its next call of any port does not return.
+    /// Kills the process. Its next port call does not return.
     void kill() {
         if (!dead) {
-            world.tell("%s (pid %d) is killed", name, pid);
+            world.tell("%s (pid %d) was killed", name, pid);
             dead = true;
             world.ended(this);
         }
     }
 
-    /// Stops it for so long; it goes on at its next call as if nothing had been.
+    /// Suspends the process at its next port call. It later resumes without noticing.
     void freeze(Duration lasting) {
         world.tell("%s (pid %d) is frozen for %d s", name, pid, lasting.toSeconds());
         if (world.now() >= frozenUntil) {
@@ -103,7 +103,7 @@ final class Program implements FanOut {
         frozenUntil = Math.max(frozenUntil, world.now() + lasting.toNanos());
     }
 
-    /// When its last heartbeat was.
+    /// Returns the time of the last heartbeat.
     long beatenAt() {
         if (dead) {
             return Math.min(beatenAt, world.now());
@@ -111,7 +111,7 @@ final class Program implements FanOut {
         return world.now() < frozenUntil ? frozenSince : world.now();
     }
 
-    /// To be called when a port is entered and when it is left.
+    /// Applies a pending kill or freeze. Ports call this on entry and exit.
     void enter() {
         if (dead) {
             throw new Killed();
@@ -125,7 +125,7 @@ final class Program implements FanOut {
         beatenAt = world.now();
     }
 
-    /// Does what can be interrupted before and after.
+    /// Performs a side effect, with a crash point before and after it.
     <T, E extends Exception> T effect(String what, Effect<T, E> effect)
             throws E, InterruptedException {
         enter();
@@ -141,13 +141,13 @@ final class Program implements FanOut {
         return result;
     }
 
-    /// Whether it was stopped between the last check and the effect, so that the effect comes late:
-    /// the one that nothing can hold up.
+    /// Checks whether the process was frozen between its last lock check and the side effect.
+    /// Nothing can prevent that one late effect.
     boolean underWay() {
         return underWay;
     }
 
-    /// What a call takes.
+    /// Consumes the virtual time that a call takes.
     void spend(Duration time) {
         if (looking) {
             cost += time.toNanos();
@@ -159,7 +159,7 @@ final class Program implements FanOut {
     void sleep(long nanos) {
         var playing = actor;
         if (playing == null) {
-            throw new IllegalStateException(name + " is not being played");
+            throw new IllegalStateException(name + " has not been started");
         }
         world.timeline().sleep(playing, nanos);
         if (dead) {
@@ -167,7 +167,7 @@ final class Program implements FanOut {
         }
     }
 
-    /// Pauses for so long at least, and for longer while nothing else happens.
+    /// Sleeps for at least `least` nanoseconds, and up to `most` while nothing else happens.
     void rest(long least, long most) {
         var idle = world.timeline().next() - world.now();
         sleep(Math.max(least, Math.min(world.stirred() ? most / 4 : most, idle)));
@@ -192,12 +192,13 @@ final class Program implements FanOut {
         return answers;
     }
 
-    /// What was true when it last looked at everything.
+    /// Returns the actual cluster state at the time of the last full probe.
     Truth seen() {
         return seen;
     }
 
-    /// The raft term of the first list that was confirmed since: that of its decision.
+    /// Returns the Raft term of the first linearizable member list since that probe, on which
+    /// decisions are based.
     OptionalLong termSeen() {
         return termSeen;
     }
@@ -209,7 +210,7 @@ final class Program implements FanOut {
         confirmed.put(machine, new Sight(world.now(), list));
     }
 
-    /// What was confirmed does not hold beyond a change.
+    /// Discards the member lists, which a membership change invalidates.
     void forgetConfirmed() {
         confirmed.clear();
     }

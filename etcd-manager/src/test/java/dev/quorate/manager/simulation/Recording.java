@@ -9,42 +9,44 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// A sequence of moves with what came of each: in the model, or with real processes.
+/// A sequence of actions and their results, from the model or from real etcd.
 ///
-/// @param seed with which the moves were drawn
-/// @param founders how many places are founded together
-/// @param places how many there are
+/// @param seed the seed that generated the actions
+/// @param founders the number of initial members
+/// @param places the number of member slots
 public record Recording(String version, long seed, int founders, int places, List<Step> steps) {
-    /// So many of each version are played on real etcd with every run of the tests.
+    /// The number of sequences per version that the default tier runs against real etcd.
     public static final int OFTEN = 11;
 
     public Recording {
         steps = List.copyOf(steps);
     }
 
-    /// @param reply to a request; empty when nobody was asked
-    /// @param look at the cluster once it was at rest
+    /// One action and its result.
+    ///
+    /// @param reply etcd's reply; empty if the action sends no request
+    /// @param look the cluster state after it settled
     public record Step(Move move, String reply, String look) {
         String told() {
             return move.told() + " -> " + (reply.isEmpty() ? "" : reply + "; ") + look;
         }
     }
 
-    /// Draws moves and makes them in the model.
+    /// Generates actions and runs them in the model.
     ///
-    /// @return none when they lead to where etcd itself is undecided
+    /// @return empty if the outcome in etcd is nondeterministic
     public static Optional<Recording> drawn(String version, long seed) {
         return Draw.of(version, seed);
     }
 
-    /// What real etcd of a version answered, as it lies beside this class.
+    /// Loads the results recorded from a real etcd version.
     public static List<Recording> kept(String version) throws IOException {
         try (var stream = Recording.class.getResourceAsStream("recorded-" + version + ".txt")) {
             return parse(new String(requireNonNull(stream).readAllBytes(), UTF_8).lines().toList());
         }
     }
 
-    /// Makes the same moves on a bench, up to the first that comes to something else.
+    /// Repeats the actions on a test cluster, stopping at the first different result.
     public Recording on(Bench bench) throws Exception {
         var made = new ArrayList<Step>();
         for (var step : steps) {
@@ -57,10 +59,10 @@ public record Recording(String version, long seed, int founders, int places, Lis
         return new Recording(version, seed, founders, places, made);
     }
 
-    /// The first step that came to something else, for a person to read.
+    /// Describes the first step whose results differ.
     ///
-    /// @param own whose answers these are
-    /// @param others whose the other ones are
+    /// @param own the label for this recording
+    /// @param others the label for the other recording
     public Optional<String> difference(String own, Recording other, String others) {
         for (var i = 0; i < steps.size(); i++) {
             if (i >= other.steps.size() || !steps.get(i).equals(other.steps.get(i))) {
@@ -86,10 +88,10 @@ public record Recording(String version, long seed, int founders, int places, Lis
     }
 
     private String head() {
-        return "%s seed %d: %d of %d found".formatted(version, seed, founders, places);
+        return "%s seed %d: %d of %d bootstrapped".formatted(version, seed, founders, places);
     }
 
-    /// As [#parse] reads it: a line for the cluster, one for each step.
+    /// Formats the recording for [#parse]: a header line, then one line per step.
     public String text() {
         return head()
                 + "\n"
@@ -98,7 +100,7 @@ public record Recording(String version, long seed, int founders, int places, Lis
                         .collect(Collectors.joining());
     }
 
-    /// Reads any number of recordings; what begins with # is a remark.
+    /// Parses any number of recordings. Lines that start with `#` are comments.
     public static List<Recording> parse(List<String> lines) {
         var all = new ArrayList<Recording>();
         for (var line : lines) {

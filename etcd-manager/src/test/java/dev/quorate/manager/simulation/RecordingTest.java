@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// The model answers what real etcd has answered.
+/// Compares the model with results recorded from real etcd.
 class RecordingTest {
     static final List<String> VERSIONS = List.of("3.4.23", "3.5.35", "3.6.16", "3.7.3");
 
@@ -21,7 +21,7 @@ class RecordingTest {
 
     @ParameterizedTest
     @FieldSource("VERSIONS")
-    void theModelAnswersWhatEtcdHasAnswered(String version) throws Exception {
+    void modelMatchesRecordedEtcdResults(String version) throws Exception {
         var recorded = Recording.kept(version);
         var differences = new ArrayList<String>();
 
@@ -36,7 +36,7 @@ class RecordingTest {
 
     @ParameterizedTest
     @EnumSource
-    void aWrongRuleOfTheModelIsFound(WrongRule wrong) throws Exception {
+    void recordingsDetectMutatedRule(WrongRule wrong) throws Exception {
         var shown = firstDifference(wrong);
 
         shown.ifPresent(System.out::println);
@@ -58,12 +58,12 @@ class RecordingTest {
     }
 
     @Test
-    void whatIsWrittenCanBeRead() {
+    void roundTripsTextFormat() {
         var drawn = new ArrayList<Recording>();
         for (var seed = 1; seed <= 20; seed++) {
             Recording.drawn("3.6.16", seed).ifPresent(drawn::add);
         }
-        var text = new StringBuilder("# a remark\n");
+        var text = new StringBuilder("# a comment\n");
         drawn.forEach(recording -> text.append(recording.text()));
 
         assertThat(Recording.parse(text.toString().lines().toList())).isEqualTo(drawn);

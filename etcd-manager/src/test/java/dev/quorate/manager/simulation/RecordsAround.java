@@ -19,32 +19,32 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/// Hands every call on; a planted bug changes one.
+/// Forwards every call. Planted bugs override single methods.
 class RecordsAround implements ClusterState {
-    private final ClusterState sound;
+    private final ClusterState delegate;
 
-    RecordsAround(ClusterState sound) {
-        this.sound = sound;
+    RecordsAround(ClusterState delegate) {
+        this.delegate = delegate;
     }
 
-    /// Records whose journal is read wrongly.
-    static ClusterState reading(ClusterState sound, UnaryOperator<JournalEntry> wrongly) {
-        return journalling(sound, wrongly, _ -> true);
+    /// Alters journal entries when they are read.
+    static ClusterState reading(ClusterState delegate, UnaryOperator<JournalEntry> mutation) {
+        return journalling(delegate, mutation, _ -> true);
     }
 
-    /// Records whose journal gets some entries only.
-    static ClusterState appending(ClusterState sound, Predicate<JournalEntry> written) {
-        return journalling(sound, same -> same, written);
+    /// Drops the journal entries that do not match.
+    static ClusterState appending(ClusterState delegate, Predicate<JournalEntry> written) {
+        return journalling(delegate, same -> same, written);
     }
 
     private static ClusterState journalling(
-            ClusterState sound,
-            UnaryOperator<JournalEntry> wrongly,
+            ClusterState delegate,
+            UnaryOperator<JournalEntry> mutation,
             Predicate<JournalEntry> written) {
-        return new RecordsAround(sound) {
+        return new RecordsAround(delegate) {
             @Override
             public Journal journal() throws IOException {
-                var pages = sound.journal().pages();
+                var pages = delegate.journal().pages();
                 return new Journal(
                         new Journal.JournalStorage() {
                             @Override
@@ -54,7 +54,7 @@ class RecordsAround implements ClusterState {
                                                 new Operation(
                                                         operation.id(),
                                                         operation.entries().stream()
-                                                                .map(wrongly)
+                                                                .map(mutation)
                                                                 .toList()))
                                         .toList();
                             }
@@ -83,71 +83,71 @@ class RecordsAround implements ClusterState {
 
     @Override
     public String name() {
-        return sound.name();
+        return delegate.name();
     }
 
     @Override
     public ClusterRecord record() throws IOException {
-        return sound.record();
+        return delegate.record();
     }
 
     @Override
     public void write(ClusterRecord record) throws IOException {
-        sound.write(record);
+        delegate.write(record);
     }
 
     @Override
     public Journal journal() throws IOException {
-        return sound.journal();
+        return delegate.journal();
     }
 
     @Override
     public LockManager locks() throws IOException {
-        return sound.locks();
+        return delegate.locks();
     }
 
     @Override
     public Map<MemberId, Long> appliedIndexes() throws IOException {
-        return sound.appliedIndexes();
+        return delegate.appliedIndexes();
     }
 
     @Override
     public void writeAppliedIndexes(Map<MemberId, Long> indexes) throws IOException {
-        sound.writeAppliedIndexes(indexes);
+        delegate.writeAppliedIndexes(indexes);
     }
 
     @Override
     public Suspensions orders() throws IOException {
-        return sound.orders();
+        return delegate.orders();
     }
 
     @Override
     public Map<MemberId, MemberCondition> ailments() throws IOException {
-        return sound.ailments();
+        return delegate.ailments();
     }
 
     @Override
     public void writeAilments(Map<MemberId, MemberCondition> ailments) throws IOException {
-        sound.writeAilments(ailments);
+        delegate.writeAilments(ailments);
     }
 
     @Override
     public Optional<ReconcileStatus> watchNote() throws IOException {
-        return sound.watchNote();
+        return delegate.watchNote();
     }
 
     @Override
     public void write(ReconcileStatus note) throws IOException {
-        sound.write(note);
+        delegate.write(note);
     }
 
     @Override
     public void enter(ClusterEvent entry) throws IOException {
-        sound.enter(entry);
+        delegate.enter(entry);
     }
 
     @Override
     public List<ClusterEvent> lasting() throws IOException {
-        return sound.lasting();
+        return delegate.lasting();
     }
 }

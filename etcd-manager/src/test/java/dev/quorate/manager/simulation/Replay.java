@@ -2,10 +2,10 @@ package dev.quorate.manager.simulation;
 
 import org.junit.jupiter.api.Test;
 
-/// Plays one seed and tells what happens; `src/test/simulate --seed N` runs it.
+/// Replays one seed and prints its trace. `src/test/simulate --seed N` runs this class.
 class Replay {
     @Test
-    void seed() {
+    void replaysSeed() {
         var seed = Long.getLong("simulation.seed", 1);
         var bug = System.getProperty("simulation.bug", "");
         var flaws = bug.isEmpty() ? Flaws.NONE : PlantedBug.valueOf(bug).flaws();

@@ -7,16 +7,16 @@ import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.Optional;
 
-/// A change of membership, at the member that is asked for it.
+/// A membership change request, as handled by the member that receives it.
 ///
-/// @param by who asks, for the story
+/// @param by the sender, for the trace
 record Request(World world, String by, Machine machine, MembershipChange change) {
-    /// What comes of it when it arrives now.
+    /// Handles the request now.
     ChangeOutcome carryOut() {
         world.ensemble().settle();
         var asked = machine.process().filter(Member::responds);
         if (asked.isEmpty()) {
-            return new ChangeOutcome.Unknown("nobody answers");
+            return new ChangeOutcome.Unknown("no response");
         }
         var config = asked.get().data().config();
         if (config.peer(asked.get().id()).map(Peer::learner).orElse(true)) {
@@ -30,17 +30,17 @@ record Request(World world, String by, Machine machine, MembershipChange change)
         };
     }
 
-    /// Once another holder has changed the membership, what it leaves is nobody's, unless that one
-    /// has asked for the same and waits for an answer too.
+    /// Delivers a delayed request. If a later lock holder has changed the membership since, the
+    /// request counts as external, unless that holder requested the same change.
     ///
-    /// @param sentIn the epoch of its sender
+    /// @param sentIn the sender's lock epoch
     void arriveLate(long sentIn) {
         var arriving =
                 world.invariants().membershipEpoch() > sentIn
                                 && !world.invariants().lastAsked().equals(Optional.of(change))
-                        ? new Request(world, "outsider, late", machine, change)
+                        ? new Request(world, "external, delayed", machine, change)
                         : this;
-        world.tell("the late call %s arrives: %s", change, arriving.carryOut());
+        world.tell("delayed request %s arrived: %s", change, arriving.carryOut());
     }
 
     ChangeOutcome add(Member asked, String peerUrl, boolean learner) {
@@ -99,8 +99,8 @@ record Request(World world, String by, Machine machine, MembershipChange change)
     private ChangeOutcome propose(Member through, Change proposed, long id) {
         var objection = world.rules().objection(through.data().config(), proposed);
         if (objection.isPresent()) {
-            // A void change is found out when it is applied (`applyConfChange`): without a quorum
-            // nobody gets to say so.
+            // An invalid change is detected only when it is applied (`applyConfChange`), so without
+            // quorum the request times out.
             return world.ensemble().committing(through)
                     ? objection.get().outcome()
                     : new ChangeOutcome.Unknown("not committed in time");
@@ -115,7 +115,7 @@ record Request(World world, String by, Machine machine, MembershipChange change)
     }
 
     private ChangeOutcome done(long id) {
-        world.tell("%s: %s is done, member %016x", by, change, id);
+        world.tell("%s: applied %s, member %016x", by, change, id);
         return new ChangeOutcome.Done(new MemberId(id));
     }
 

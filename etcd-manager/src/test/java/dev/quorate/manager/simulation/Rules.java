@@ -8,9 +8,8 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.Set;
 
-/// etcd's checks of a change of membership, with strict reconfiguration, as
-/// `server/etcdserver/server.go` and `api/membership/cluster.go` of each version have them. Each
-/// rule is a method of its own, so that a test can bend one.
+/// Models etcd's strict reconfiguration checks per version (`server/etcdserver/server.go`,
+/// `api/membership/cluster.go`). Each rule is a separate method so that a test can mutate it.
 class Rules {
     private static final EtcdVersion FIVE = EtcdVersion.parse("3.5.0");
     private static final EtcdVersion FOUR_THAT_LOOKS = EtcdVersion.parse("3.4.24");
@@ -32,7 +31,7 @@ class Rules {
         return 0.9;
     }
 
-    /// One at a time is etcd's default: `--max-learners`, a constant until 3.5.
+    /// Returns etcd's default for `--max-learners`, which was a constant until 3.5.
     int learnersMax() {
         return 1;
     }
@@ -41,8 +40,8 @@ class Rules {
         return voters / 2 + 1;
     }
 
-    /// How many voters have to be connected before another member may come: all of them before
-    /// 3.5.30 and 3.6.11, since then a quorum of what there will be.
+    /// Returns how many voters must be connected to add a member: all of them before 3.5.30 and
+    /// 3.6.11, and a quorum of the new size since.
     int connectedToAdd(int voters) {
         if (!version.addsLearnerWithAVoterDown()) {
             return voters;
@@ -55,31 +54,30 @@ class Rules {
         return voters == 1 && started == 1 ? 1 : quorum(voters + 1);
     }
 
-    /// How many voters have to be connected for one of them that is connected to go.
+    /// Returns how many voters must be connected to remove a connected voter.
     int connectedToRemove(int voters) {
         return 2 + (voters - 1) / 2;
     }
 
-    /// Whether the list that a joining member is given is the one that its peers have
-    /// (`ValidateClusterAndAssignIDs`).
+    /// Checks a joining member's list against that of its peers (`ValidateClusterAndAssignIDs`).
     boolean sameMembers(Collection<String> listed, Set<String> given) {
         return listed.size() == given.size() && given.containsAll(listed);
     }
 
-    /// Whether a member that a peer knows like this may not found again: it has told its client URL
+    /// Checks whether a member has published its client URL and so cannot bootstrap again
     /// (`isMemberBootstrapped`).
     boolean foundedBefore(Peer known) {
         return !known.clientUrl().isEmpty();
     }
 
-    /// Whether the leader looks for the member that it shall promote, since 3.4.24 and 3.5.7;
-    /// before, nobody did until the change was applied (`isLearnerReady`).
+    /// Checks whether the leader verifies that a learner exists before proposing its promotion
+    /// (`isLearnerReady`). Before 3.4.24 and 3.5.7 this happened only when the change was applied.
     boolean looksForWhomItPromotes() {
         var since = version.compareTo(FIVE) < 0 ? FOUR_THAT_LOOKS : FIVE_THAT_LOOKS;
         return version.compareTo(since) >= 0;
     }
 
-    /// Whether a change to learners is let through without a look at who is connected.
+    /// Checks whether removing a learner skips the connectivity check.
     boolean removesLearnersAlways() {
         return true;
     }

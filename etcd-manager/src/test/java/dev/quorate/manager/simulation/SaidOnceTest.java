@@ -9,10 +9,10 @@ import org.junit.jupiter.api.Test;
 import java.time.Duration;
 import java.util.List;
 
-/// What only a person can mend does not end because the daemon mends something else.
+/// Tests that an unrelated repair does not end or repeat an ongoing event.
 class SaidOnceTest {
     @Test
-    void aFullDatabaseIsToldOnceWhileMembersEndAndAreReplaced() {
+    void reportsNospaceOnceDuringRestartsAndReplacements() {
         var full = Duration.ofMinutes(50);
         var story =
                 List.of(

@@ -15,14 +15,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// What a run begins with and what befalls it.
+/// The initial state and fault schedule of a run.
 ///
-/// @param founded whether the cluster exists when the run begins
-/// @param daemons how many daemons run on the home
-/// @param dbBytes the size of the database: what a new member has to fetch
-/// @param linesMax how many log entries one write of the client stands for at most
-/// @param harmless whether nothing in it may cost a member its place
-/// @param faults how long there are faults, before everything is mended
+/// @param founded whether the cluster exists at the start
+/// @param daemons how many daemons share the state directory
+/// @param dbBytes the database size that a new member must fetch
+/// @param linesMax the most log entries that one client write represents
+/// @param harmless whether all faults are transient, so that no member may be replaced
+/// @param faults the duration of the fault phase
 record Scenario(
         long seed,
         ClusterSpec spec,
@@ -43,7 +43,8 @@ record Scenario(
         story = List.copyOf(story);
     }
 
-    /// Three members that are soon replaced, and a story that no seed has drawn.
+    /// Creates a scenario with three members, short grace periods and a hand-written fault
+    /// schedule.
     static Scenario told(
             boolean founded, int spares, Duration writeEvery, Duration faults, List<Fault> story) {
         var replacement =
@@ -86,7 +87,7 @@ record Scenario(
                 "");
     }
 
-    /// @param spares hosts beyond the members
+    /// @param spares the number of spare hosts
     static ClusterSpec spec(
             String version, int members, int spares, ReplacementSettings replacement) {
         var text = new StringBuilder();

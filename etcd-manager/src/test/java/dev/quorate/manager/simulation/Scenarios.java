@@ -11,13 +11,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/// Makes scenarios from seeds: each picks a shape of cluster, a few kinds of faults of all there
-/// are, and how often they come.
+/// Generates scenarios. A seed selects the cluster layout, a few kinds of fault, and their timing.
 final class Scenarios {
     private static final List<String> VERSIONS =
             List.of("3.4.23", "3.5.21", "3.5.35", "3.6.10", "3.6.16", "3.7.3");
 
-    /// Kinds that take nothing from a member for good, none of which may cost a member its place.
+    /// Transient faults, which must never cause a member to be replaced.
     static final Set<Kind> BENIGN =
             EnumSet.of(
                     Kind.KILL,
@@ -27,7 +26,7 @@ final class Scenarios {
                     Kind.DISK_SLOW,
                     Kind.ALARM_NOSPACE,
                     Kind.ALARM_CORRUPT,
-                    Kind.STRANGER_ON_PORT,
+                    Kind.FOREIGN_ETCD_ON_PORT,
                     Kind.CUT_PEERS,
                     Kind.CUT_PEERS_ONE_WAY,
                     Kind.SLOW_PEERS,
@@ -37,7 +36,7 @@ final class Scenarios {
                     Kind.MANAGER_LOSES_CLIENT_PORT,
                     Kind.SLOW_CLIENT_PORT,
                     Kind.LOSSY_CLIENT_PORT,
-                    Kind.MANAGER_LOSES_MACHINE_ONLY,
+                    Kind.MANAGER_LOSES_HOST_ACCESS,
                     Kind.MANAGER_LOSES_ALL,
                     Kind.CLOCK_JUMP,
                     Kind.MANAGER_KILLED,
@@ -46,42 +45,42 @@ final class Scenarios {
 
     private static final int BENIGN_EACH = 10;
 
-    /// A member that ended again and again is hardly started within the hour.
+    /// Allows for the restart backoff after a crash loop, which can last an hour.
     private static final Duration UNAIDED_WITHIN = Duration.ofMinutes(70);
 
     private static final Set<Kind> LOSSES =
             EnumSet.of(
                     Kind.WIPE,
-                    Kind.WIPE_UNDERNEATH,
+                    Kind.WIPE_WHILE_RUNNING,
                     Kind.CORRUPT,
                     Kind.HOST_LOST,
                     Kind.UNMOUNT,
                     Kind.COMMAND_REPLACE,
                     Kind.COMMAND_GROW,
                     Kind.COMMAND_SHRINK,
-                    Kind.OUTSIDER_REMOVES);
+                    Kind.EXTERNAL_REMOVE);
 
-    private final SplittableRandom chance;
+    private final SplittableRandom random;
     private final long seed;
 
     private Scenarios(long seed) {
         this.seed = seed;
-        this.chance = new SplittableRandom(seed).split();
+        this.random = new SplittableRandom(seed).split();
     }
 
-    /// Everything that can go wrong.
+    /// Generates a scenario that may contain any fault.
     static Scenario storm(long seed) {
         return new Scenarios(seed).storm();
     }
 
-    /// Disturbances that must never cost a member its place.
+    /// Generates a scenario with transient faults only.
     static Scenario benign(long seed) {
         return new Scenarios(seed).calm();
     }
 
     private Scenario storm() {
         var members = pick(List.of(1, 3, 3, 3, 3, 5, 5));
-        var spares = chance.nextInt(3);
+        var spares = random.nextInt(3);
         var hostLost = Duration.ofMinutes(pick(List.of(3, 5, 10)));
         var dataLost = Duration.ofSeconds(pick(List.of(1, 10, 30)));
         var spec =
@@ -89,15 +88,15 @@ final class Scenarios {
                         pick(VERSIONS),
                         members,
                         spares,
-                        new ReplacementSettings(true, dataLost, hostLost, 1 + chance.nextInt(4)));
+                        new ReplacementSettings(true, dataLost, hostLost, 1 + random.nextInt(4)));
         var faults = Duration.ofMinutes(pick(List.of(5, 10, 20, 30)));
         var kinds = someKinds();
         var story = new ArrayList<Fault>();
-        var count = 1 + chance.nextInt(10);
+        var count = 1 + random.nextInt(10);
         for (var i = 0; i < count; i++) {
             story.add(fault(pick(kinds), members + spares, faults));
         }
-        if (chance.nextInt(3) == 0) {
+        if (random.nextInt(3) == 0) {
             burst(story);
         }
         story.sort(Comparator.comparing(Fault::at));
@@ -105,30 +104,30 @@ final class Scenarios {
                 new Scenario(
                         seed,
                         spec,
-                        chance.nextInt(8) != 0,
-                        1 + chance.nextInt(4) / 2,
+                        random.nextInt(8) != 0,
+                        1 + random.nextInt(4) / 2,
                         pick(List.of(20_000L, 20_000_000L, 600_000_000L)),
                         pick(List.of(1, 100, 2_000)),
                         Duration.ofSeconds(pick(List.of(2, 8, 30))),
                         false,
                         faults,
                         story);
-        if (chance.nextInt(10) != 0) {
+        if (random.nextInt(10) != 0) {
             return scenario;
         }
-        // What the one has forgotten is how the other would be noticed.
-        var setBack = chance.nextBoolean() ? Kind.SET_BACK : Kind.HOME_SET_BACK;
+        // Never both: the manager needs its own state to detect a member's rollback.
+        var setBack = random.nextBoolean() ? Kind.DATA_ROLLBACK : Kind.STATE_ROLLBACK;
         story.add(fault(setBack, members + spares, faults));
         story.sort(Comparator.comparing(Fault::at));
         return scenario.with(story);
     }
 
-    /// Losses come with others, so that there is something to be done while things go wrong.
+    /// Picks fault kinds, always including one that forces a membership change during the others.
     private List<Kind> someKinds() {
         var all = new ArrayList<>(List.of(Kind.values()));
-        all.removeAll(List.of(Kind.SET_BACK, Kind.HOME_SET_BACK));
+        all.removeAll(List.of(Kind.DATA_ROLLBACK, Kind.STATE_ROLLBACK));
         var kinds = new ArrayList<Kind>();
-        var count = 2 + chance.nextInt(6);
+        var count = 2 + random.nextInt(6);
         for (var i = 0; i < count; i++) {
             kinds.add(pick(all));
         }
@@ -136,12 +135,12 @@ final class Scenarios {
         return kinds;
     }
 
-    /// Everything within a few seconds.
+    /// Moves all faults into one 20-second window.
     private void burst(List<Fault> story) {
         var at = story.getFirst().at();
         story.replaceAll(fault ->
                 new Fault(
-                        at.plusMillis(chance.nextInt(20_000)),
+                        at.plusMillis(random.nextInt(20_000)),
                         fault.kind(),
                         fault.machine(),
                         fault.other(),
@@ -150,12 +149,12 @@ final class Scenarios {
     }
 
     private Fault fault(Kind kind, int machines, Duration within) {
-        var at = Duration.ofMillis(20_000 + chance.nextLong(within.toMillis() - 20_000));
-        var machine = chance.nextInt(machines);
-        var other = (machine + 1 + chance.nextInt(Math.max(1, machines - 1))) % machines;
-        var minutes = Duration.ofSeconds(1 + chance.nextInt(900));
+        var at = Duration.ofMillis(20_000 + random.nextLong(within.toMillis() - 20_000));
+        var machine = random.nextInt(machines);
+        var other = (machine + 1 + random.nextInt(Math.max(1, machines - 1))) % machines;
+        var minutes = Duration.ofSeconds(1 + random.nextInt(900));
         return switch (kind) {
-            case KILL, WIPE, WIPE_UNDERNEATH, CORRUPT, HOST_LOST, COMMAND_STOP ->
+            case KILL, WIPE, WIPE_WHILE_RUNNING, CORRUPT, HOST_LOST, COMMAND_STOP ->
                     new Fault(at, kind, machine, -1, Duration.ZERO, 0);
             case FREEZE,
                     REBOOT,
@@ -166,21 +165,22 @@ final class Scenarios {
                     ISOLATE,
                     MANAGER_LOSES_HOST,
                     MANAGER_LOSES_CLIENT_PORT,
-                    MANAGER_LOSES_MACHINE_ONLY,
+                    MANAGER_LOSES_HOST_ACCESS,
                     UNMOUNT,
                     MAINTENANCE ->
                     new Fault(at, kind, machine, -1, minutes, 0);
-            case STRANGER_ON_PORT -> new Fault(at, kind, machine, -1, minutes, chance.nextInt(2));
-            case OUTSIDER_EXCHANGES ->
-                    new Fault(at, kind, machine, -1, Duration.ZERO, chance.nextInt(2));
-            case SPEC_EDITED -> new Fault(at, kind, -1, -1, minutes, chance.nextInt(3));
-            case SET_BACK -> new Fault(at, kind, machine, -1, at.dividedBy(2), 0);
-            case HOME_SET_BACK -> new Fault(at, kind, -1, -1, at.dividedBy(2), 0);
+            case FOREIGN_ETCD_ON_PORT ->
+                    new Fault(at, kind, machine, -1, minutes, random.nextInt(2));
+            case EXTERNAL_REPLACE ->
+                    new Fault(at, kind, machine, -1, Duration.ZERO, random.nextInt(2));
+            case SPEC_EDITED -> new Fault(at, kind, -1, -1, minutes, random.nextInt(3));
+            case DATA_ROLLBACK -> new Fault(at, kind, machine, -1, at.dividedBy(2), 0);
+            case STATE_ROLLBACK -> new Fault(at, kind, -1, -1, at.dividedBy(2), 0);
             case DISK_SLOW, SLOW_CLIENT_PORT ->
-                    new Fault(at, kind, machine, -1, minutes, 50 + chance.nextInt(9_000));
+                    new Fault(at, kind, machine, -1, minutes, 50 + random.nextInt(9_000));
             case SLOW_PEERS ->
-                    new Fault(at, kind, machine, other, minutes, 20 + chance.nextInt(1_500));
-            // Shorter: each turn gives everybody something to do.
+                    new Fault(at, kind, machine, other, minutes, 20 + random.nextInt(1_500));
+            // Kept short, because every link change causes events.
             case LOSSY_PEERS, LOSSY_CLIENT_PORT ->
                     new Fault(
                             at,
@@ -188,46 +188,46 @@ final class Scenarios {
                             machine,
                             kind == Kind.LOSSY_PEERS ? other : -1,
                             minutes.dividedBy(8),
-                            1 + chance.nextInt(1_000));
+                            1 + random.nextInt(1_000));
             case CUT_PEERS, CUT_PEERS_ONE_WAY -> new Fault(at, kind, machine, other, minutes, 0);
-            case HOSTS_SWAPPED -> new Fault(at, kind, machine, other, minutes, chance.nextInt(2));
-            // Shorter: whoever was overtaken has to wake while there is something to do.
+            case HOSTS_SWAPPED -> new Fault(at, kind, machine, other, minutes, random.nextInt(2));
+            // Kept short, so that the process that lost its lock wakes while there is still work.
             case MANAGER_FROZEN -> new Fault(at, kind, -1, -1, minutes.dividedBy(8), 0);
             case MANAGER_LOSES_ALL, MANAGER_DISK_FULL, PAUSED ->
                     new Fault(at, kind, -1, -1, minutes, 0);
             case CLOCK_JUMP -> new Fault(at, kind, -1, -1, Duration.ZERO, clockJump());
             case MANAGER_KILLED,
                     MANAGER_STOPPED,
-                    MEMORY_LOST,
+                    OBSERVATIONS_LOST,
                     JOURNAL_LOST,
                     REQUEST_LOST,
-                    ANSWER_LOST,
+                    RESPONSE_LOST,
                     COMMAND_RESTART,
                     COMMAND_GROW,
                     COMMAND_SHRINK,
                     COMMAND_MOVE_LEADER ->
                     new Fault(at, kind, -1, -1, Duration.ZERO, 0);
-            case MANAGER_STRUCK_BEFORE, MANAGER_STRUCK_AFTER ->
-                    new Fault(at, kind, -1, -1, Duration.ZERO, 1 + chance.nextInt(60));
+            case MANAGER_KILLED_BEFORE_EFFECT, MANAGER_KILLED_AFTER_EFFECT ->
+                    new Fault(at, kind, -1, -1, Duration.ZERO, 1 + random.nextInt(60));
             case MANAGER_FROZEN_AT_EFFECT ->
-                    new Fault(at, kind, -1, -1, minutes, 1 + chance.nextInt(60));
-            case CALL_DELAYED ->
+                    new Fault(at, kind, -1, -1, minutes, 1 + random.nextInt(60));
+            case REQUEST_DELAYED ->
                     new Fault(
-                            at, kind, -1, -1, Duration.ofMillis(2_600 + chance.nextInt(20_000)), 0);
-            case OUTSIDER_ADDS, OUTSIDER_REMOVES, COMMAND_REPLACE ->
-                    new Fault(at, kind, -1, -1, Duration.ZERO, chance.nextInt(100));
+                            at, kind, -1, -1, Duration.ofMillis(2_600 + random.nextInt(20_000)), 0);
+            case EXTERNAL_ADD, EXTERNAL_REMOVE, COMMAND_REPLACE ->
+                    new Fault(at, kind, -1, -1, Duration.ZERO, random.nextInt(100));
         };
     }
 
-    /// A day, or more than a year, either way.
+    /// Picks a jump of up to a day or up to about a year, in either direction.
     private int clockJump() {
-        var seconds = chance.nextInt(-90_000, 90_000);
-        return chance.nextInt(4) == 0 ? seconds * 400 : seconds;
+        var seconds = random.nextInt(-90_000, 90_000);
+        return random.nextInt(4) == 0 ? seconds * 400 : seconds;
     }
 
     private Scenario calm() {
         var members = pick(List.of(1, 3, 3, 3, 5));
-        var spares = chance.nextInt(3);
+        var spares = random.nextInt(3);
         var spec =
                 Scenario.spec(
                         pick(VERSIONS),
@@ -249,8 +249,8 @@ final class Scenarios {
                             drawn.kind() == Kind.REBOOT ? Duration.ofMinutes(40) : lasting,
                             drawn.amount()));
             at =
-                    chance.nextInt(3) == 0
-                            ? at.plusSeconds(chance.nextInt(60))
+                    random.nextInt(3) == 0
+                            ? at.plusSeconds(random.nextInt(60))
                             : at.plus(story.getLast().lasting()).plusSeconds(60);
         }
         var over =
@@ -272,6 +272,6 @@ final class Scenarios {
     }
 
     private <T> T pick(List<T> all) {
-        return all.get(chance.nextInt(all.size()));
+        return all.get(random.nextInt(all.size()));
     }
 }

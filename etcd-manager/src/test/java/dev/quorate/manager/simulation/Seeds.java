@@ -12,37 +12,36 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 
-/// Plays many seeds, on all cores. Runs share nothing, so that a seed is the same run however many
-/// are played beside it.
+/// Runs many seeds on all cores. Runs share no state, so parallelism does not affect their results.
 ///
-/// @param scenarios makes a scenario of a seed
-/// @param flaws what is wrong with the manager
+/// @param scenarios generates the scenario for a seed
+/// @param flaws the planted bug, if any
 record Seeds(LongFunction<Scenario> scenarios, Flaws flaws) {
-    /// What many runs came to.
+    /// The results of many runs.
     ///
-    /// @param outcomes of those without a violation, by seed
-    /// @param failed the seeds that showed a violation, lowest first
-    /// @param faults how often each kind was planned in all of them
+    /// @param outcomes the runs without a violation, by seed
+    /// @param failed the violations, lowest seed first
+    /// @param faults how often each kind was scheduled
     record Report(
             Map<Long, Outcome> outcomes, Map<Long, Violation> failed, Map<Kind, Integer> faults) {
         Optional<Long> first() {
             return failed.keySet().stream().findFirst();
         }
 
-        /// How many ended how.
+        /// Counts the runs by final state.
         Map<String, Integer> ends() {
             var ends = new TreeMap<String, Integer>();
             outcomes.values().forEach(outcome -> ends.merge(outcome.end(), 1, Integer::sum));
             return ends;
         }
 
-        /// How many were made whole without a person.
+        /// Counts the runs that became healthy without an operator.
         long wholeUnaided() {
             return outcomes.values().stream().filter(Outcome::unaided).count();
         }
 
         String told() {
-            return "%,d seeds, %,d events, %,d faults of %d kinds: %s, unaided %,d, violations %d"
+            return "%,d seeds, %,d events, %,d faults of %d kinds: %s, healthy without operator %,d, violations %d"
                     .formatted(
                             outcomes.size() + failed.size(),
                             outcomes.values().stream().mapToLong(Outcome::events).sum(),
@@ -54,7 +53,7 @@ record Seeds(LongFunction<Scenario> scenarios, Flaws flaws) {
         }
     }
 
-    /// Plays the seeds from 1 to `count`.
+    /// Runs the seeds from 1 to `count`.
     Report play(int count) {
         var next = new AtomicLong(1);
         var failed = new ConcurrentSkipListMap<Long, Violation>();
@@ -81,14 +80,14 @@ record Seeds(LongFunction<Scenario> scenarios, Flaws flaws) {
         return new Report(outcomes, failed, faults);
     }
 
-    /// Plays one to its end.
     Outcome play(Scenario scenario) {
         try (var run = new Simulation(scenario, flaws, false)) {
             return run.run();
         }
     }
 
-    /// Virtual threads, as the parts of a run are: turns are handed over without the kernel.
+    /// Runs the work once per core. Uses virtual threads, like the actors, so that switching
+    /// between them avoids the kernel.
     static void workTogether(Runnable work) {
         var problems = new ArrayList<Throwable>();
         var workers = new ArrayList<Thread>();
@@ -106,7 +105,7 @@ record Seeds(LongFunction<Scenario> scenarios, Flaws flaws) {
         joinAll(workers);
         if (!problems.isEmpty()) {
             throw new IllegalStateException(
-                    "a seed was not played to its end", problems.getFirst());
+                    "a seed failed with an unexpected exception", problems.getFirst());
         }
     }
 
@@ -116,7 +115,7 @@ record Seeds(LongFunction<Scenario> scenarios, Flaws flaws) {
                 worker.join();
             } catch (InterruptedException interrupted) {
                 Thread.currentThread().interrupt();
-                throw new IllegalStateException("interrupted while seeds are played", interrupted);
+                throw new IllegalStateException("interrupted while running seeds", interrupted);
             }
         }
     }

@@ -30,8 +30,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// One run: a world, the manager's programs in it, faults, then everything mended, and whether the
-/// cluster is whole in the end.
+/// One simulation run: starts the manager's processes, injects faults, ends them, and checks that
+/// the cluster recovers.
 final class Simulation implements AutoCloseable {
     private static final Duration RESTART = Duration.ofSeconds(3);
 
@@ -44,11 +44,11 @@ final class Simulation implements AutoCloseable {
     private int commands;
     private boolean over;
 
-    /// @param flaws what is wrong with the manager in this run
-    Simulation(Scenario scenario, Flaws flaws, boolean telling) {
+    /// @param flaws the planted bug, if any
+    Simulation(Scenario scenario, Flaws flaws, boolean tracing) {
         this.scenario = scenario;
         this.flaws = flaws;
-        this.world = new World(scenario, telling);
+        this.world = new World(scenario, tracing);
         world.onEnd(this::keepRunning);
     }
 
@@ -56,21 +56,21 @@ final class Simulation implements AutoCloseable {
         return world;
     }
 
-    /// Plays it to its end.
-    ///
-    /// @return what became of the cluster
+    /// Runs the fault phase and then the recovery phase.
     Outcome run() {
         storm().mend();
         var outcome = new Ending(this, world).await();
         if (scenario.harmless() && !outcome.unaided()) {
-            throw new Violation("benign", "it does not become whole by itself: " + outcome);
+            throw new Violation(
+                    "transient-faults-tolerated",
+                    "the cluster did not recover automatically: " + outcome);
         }
         return outcome;
     }
 
-    /// Plays it for as long as there are faults.
+    /// Runs the fault phase only.
     ///
-    /// @return what is left to be mended
+    /// @return the injector, with the faults that are still active
     Faults storm() {
         if (scenario.founded()) {
             found();
@@ -100,10 +100,10 @@ final class Simulation implements AutoCloseable {
                         works(program),
                         this::binaries,
                         () -> flaws.beforeRound(this, program)));
-        world.tell("%s (pid %d) starts", name, program.pid());
+        world.tell("%s (pid %d) started", name, program.pid());
     }
 
-    /// Whoever keeps the daemon running starts it again.
+    /// Restarts a daemon that has exited, as systemd would.
     private void keepRunning(Program ended) {
         if (!over && daemons.remove(ended)) {
             world.timeline().after(RESTART, () -> startDaemon(ended.name()));
@@ -152,7 +152,7 @@ final class Simulation implements AutoCloseable {
                 version, Path.of("/var/lib/sim/bin"), ReleaseOrigin.CONFIGURED, "", digests);
     }
 
-    /// Somebody types a command.
+    /// Starts an operator command.
     void command(Intent intent, UnaryOperator<ClusterSpec> change) {
         var program = new Program(world, "command-" + ++commands);
         typed.add(program);
@@ -166,13 +166,13 @@ final class Simulation implements AutoCloseable {
                         change));
     }
 
-    /// All that run on the manager's machine.
+    /// Returns all running manager processes.
     List<Program> programs() {
         return Stream.concat(daemons.stream(), typed.stream().filter(each -> !each.dead()))
                 .toList();
     }
 
-    /// Whether no command is at work.
+    /// Checks that no command is running.
     boolean commandsOver() {
         return typed.stream().allMatch(Program::dead);
     }
@@ -190,12 +190,12 @@ final class Simulation implements AutoCloseable {
                         .toList());
     }
 
-    /// What no daemon may do.
+    /// Journals a cluster creation by a daemon, which violates an invariant.
     void createAs(Program daemon) {
         world.invariants()
                 .journalled(
                         daemon,
-                        "founding",
+                        "bootstrap",
                         new JournalEntry(
                                 1,
                                 1,
@@ -212,12 +212,12 @@ final class Simulation implements AutoCloseable {
         return Scenario.NAME + "-" + number;
     }
 
-    /// The cluster as a creation leaves it, at once.
+    /// Sets up the state that `cluster create` would leave, without running it.
     private void found() {
         var spec = scenario.spec();
         var members = IntStream.range(0, spec.members()).mapToObj(world.machines()::get).toList();
         var clusterId = Start.idOf(Scenario.INCARNATION);
-        var certificates = new ModelCertificates(new Program(world, "founding"));
+        var certificates = new ModelCertificates(new Program(world, "bootstrap"));
         var placements = new ArrayList<Placement>();
         for (var machine : members) {
             var name = memberName(machine.index() + 1);
@@ -258,7 +258,7 @@ final class Simulation implements AutoCloseable {
                 machine.spec().peerUrl(),
                 machine.spec().clientUrl(),
                 false,
-                "founding");
+                "bootstrap");
     }
 
     private void journalCreation(
@@ -304,7 +304,7 @@ final class Simulation implements AutoCloseable {
                                         "members", Integer.toString(scenario.spec().members()))));
     }
 
-    /// Whether the cluster is active, for those who found it by a command.
+    /// Checks whether bootstrap has finished.
     boolean active() {
         return world.cabinet().record().state() == ClusterRecord.State.ACTIVE;
     }

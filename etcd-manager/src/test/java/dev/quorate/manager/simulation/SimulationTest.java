@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.LongFunction;
 
-/// The manager in a world where everything goes wrong: many times, none of them with harm.
+/// Runs the manager through many random fault schedules and checks every invariant.
 @Tag("alone")
 class SimulationTest {
     private static final int SEEDS =
@@ -20,17 +20,18 @@ class SimulationTest {
                     "simulation.seeds", Boolean.getBoolean("tests.full") ? 10_000 : 1_000);
     private static final int BENIGN_RUNS = 220;
 
-    /// So often at least in a hundred seeds, or the simulation is blind to it.
+    /// The minimum frequency of each fault kind, so that all kinds are covered.
     private static final int EACH_KIND_PER_HUNDRED = 3;
 
     @Test
-    void breaksNoInvariantAndMakesWholeWhatCanBe() {
+    void preservesInvariantsAndRepairsRecoverableClusters() {
         var report = new Seeds(Scenarios::storm, Flaws.NONE).play(SEEDS);
 
         System.out.println(report.told());
         tellViolations(report, Scenarios::storm);
-        assertThat(report.ends().get("whole")).isGreaterThan(SEEDS / 2);
-        // A manager that refused all would be whole as well, by what persons type.
+        assertThat(report.ends().get("healthy")).isGreaterThan(SEEDS / 2);
+        // A manager that refused everything would also end up healthy, through the operator's
+        // commands.
         assertThat(report.wholeUnaided()).isGreaterThan(SEEDS * 6 / 10);
         for (var kind : Kind.values()) {
             assertThat(report.faults().getOrDefault(kind, 0))
@@ -45,7 +46,7 @@ class SimulationTest {
                     var violation = Objects.requireNonNull(report.failed().get(seed));
                     var story = Story.of(scenarios.apply(seed), Flaws.NONE, violation.invariant());
                     throw new AssertionError(
-                            "%n%s%n%d of the seeds show violations: %s"
+                            "%n%s%nfailing seeds (%d): %s"
                                     .formatted(
                                             story.text(),
                                             report.failed().size(),
@@ -54,7 +55,7 @@ class SimulationTest {
     }
 
     @Test
-    void changesNoMembershipForWhatIsOverByItself() {
+    void keepsMembershipDuringTransientFaults() {
         var report = new Seeds(Scenarios::benign, Flaws.NONE).play(BENIGN_RUNS);
 
         System.out.println("benign: " + report.told());
@@ -63,9 +64,9 @@ class SimulationTest {
                 .isGreaterThanOrEqualTo(2_000);
     }
 
-    /// However many are played beside it.
+    /// The result must not depend on other seeds running in parallel.
     @Test
-    void playsASeedTheSameWayEachTime() {
+    void replaysSeedsDeterministically() {
         var beside = new Seeds(Scenarios::storm, Flaws.NONE).play(60).outcomes();
 
         beside.forEach((seed, outcome) -> {

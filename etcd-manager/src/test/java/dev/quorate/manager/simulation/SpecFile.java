@@ -7,13 +7,13 @@ import dev.quorate.manager.spec.HostSpec;
 import java.util.ArrayList;
 import java.util.Map;
 
-/// The file with the specification, in the hands of a person who uses no command for it.
+/// Edits the spec file directly, as an operator with a text editor would.
 record SpecFile(World world) {
     int members() {
         return world.cabinet().spec().members();
     }
 
-    /// Each of two hosts is where the other was.
+    /// Swaps the addresses and directories of two hosts.
     void swapHosts(int one, int other) {
         world.cabinet()
                 .edit(spec -> {
@@ -35,7 +35,7 @@ record SpecFile(World world) {
                 place.dataDir());
     }
 
-    /// @param how 0 for fewer members, 1 for more, 2 for other flags and longer graces
+    /// @param how 0 for fewer members, 1 for more, 2 for different flags and longer grace periods
     void edit(int how) {
         world.cabinet()
                 .edit(spec ->
@@ -46,7 +46,7 @@ record SpecFile(World world) {
                         });
     }
 
-    /// The same with so many members more, if there are hosts for them.
+    /// Changes the member count, if there are enough hosts.
     static ClusterSpec resized(ClusterSpec spec, int by) {
         var wanted = spec.members() + by;
         return wanted < 1 || wanted > spec.hosts().size() ? spec : spec.withMembers(wanted);
@@ -63,7 +63,7 @@ record SpecFile(World world) {
                         rules.perDayMax()));
     }
 
-    /// As it was in the beginning, but for the number of members.
+    /// Restores the original spec, except for the member count.
     void putRight(int members) {
         world.cabinet().edit(_ -> world.scenario().spec().withMembers(members));
     }

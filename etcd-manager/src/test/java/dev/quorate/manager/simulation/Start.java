@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/// What etcd does when it starts (`server/etcdserver/bootstrap.go`): with a log it goes on and
-/// looks at no flag; without one it founds a cluster or joins one that it has to find.
+/// Models etcd's startup (`server/etcdserver/bootstrap.go`). With a log, etcd resumes and ignores
+/// the `--initial-*` flags. Without one, it bootstraps a cluster or joins an existing one.
 final class Start {
     private final World world;
     private final Machine machine;
@@ -107,7 +107,8 @@ final class Start {
         }
     }
 
-    /// A member that founded before, with the same first list, is refused when a peer knows it.
+    /// Bootstraps a member. Fails if a peer knows that it already bootstrapped with the same
+    /// initial cluster.
     private void found() {
         var ids = new LinkedHashMap<String, Long>();
         urls.keySet().forEach(url -> ids.put(url, idOf(url + token)));
@@ -123,7 +124,8 @@ final class Start {
         var data = DataDir.empty(mine, clusterId);
         ids.forEach((url, id) -> {
             var peer =
-                    new Peer(id, Objects.requireNonNull(urls.get(url)), url, "", false, "founding");
+                    new Peer(
+                            id, Objects.requireNonNull(urls.get(url)), url, "", false, "bootstrap");
             data.append(1, new Change.Add(peer));
             data.commitNext();
         });
@@ -162,7 +164,7 @@ final class Start {
         machine.run(member, begins, arguments);
     }
 
-    /// What a peer that can be asked says who the members are.
+    /// Fetches the member list from a reachable peer.
     private Optional<Config> remote() {
         return reachable().map(Member::named);
     }
@@ -171,8 +173,8 @@ final class Start {
         return reachable().orElseThrow().data().clusterId();
     }
 
-    /// Peers are asked in the order of their URLs, and the first answer holds (`getRemotePeerURLs`
-    /// and `getClusterFromRemotePeers`, `server/etcdserver/cluster_util.go`, 3.4.23 to 3.7.3).
+    /// Finds the first peer that answers, in URL order (`getRemotePeerURLs` and
+    /// `getClusterFromRemotePeers`, `server/etcdserver/cluster_util.go`, 3.4.23 to 3.7.3).
     private Optional<Member> reachable() {
         return world.ensemble().members().stream()
                 .filter(member -> member.machine() != machine)

@@ -9,13 +9,13 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.function.UnaryOperator;
 
-/// Bugs of how members are started, and of the records that their hosts keep.
+/// Planted bugs in member starts and identity records.
 final class StartBugs {
     private StartBugs() {}
 
-    static Host keepsNewInTheFlags(World world, Program program, Host sound) {
+    static Host keepsClusterStateNew(World world, Program program, Host delegate) {
         return starting(
-                sound,
+                delegate,
                 order -> {
                     var arguments = new ArrayList<>(order.arguments());
                     arguments.replaceAll(argument ->
@@ -27,8 +27,8 @@ final class StartBugs {
                 });
     }
 
-    static Host startsAnOldIdOnNothing(World world, Program program, Host sound) {
-        return new HostsAround(sound) {
+    static Host restartsWipedMember(World world, Program program, Host delegate) {
+        return new HostsAround(delegate) {
             @Override
             public HostFacts inspect(HostSpec host) throws IOException {
                 return withData(super.inspect(host));
@@ -48,8 +48,8 @@ final class StartBugs {
         };
     }
 
-    static Host hasNoStartGuard(World world, Program program, Host sound) {
-        return new HostsAround(sound) {
+    static Host skipsStartGuard(World world, Program program, Host delegate) {
+        return new HostsAround(delegate) {
             @Override
             public HostFacts inspect(HostSpec host) throws IOException {
                 return withData(super.inspect(host));
@@ -68,9 +68,9 @@ final class StartBugs {
         };
     }
 
-    /// What the member has acknowledged since the copy was taken is gone.
-    static Host startsOnAnOldCopy(World world, Program program, Host sound) {
-        return new HostsAround(sound) {
+    /// Starts a member on an old copy of its data, losing the writes it has acknowledged since.
+    static Host startsOnStaleData(World world, Program program, Host delegate) {
+        return new HostsAround(delegate) {
             @Override
             public HostFacts inspect(HostSpec host) throws IOException {
                 var facts = super.inspect(host);
@@ -143,12 +143,12 @@ final class StartBugs {
                 order.binary(), order.binarySha256(), arguments, order.identity());
     }
 
-    private static Host starting(Host sound, UnaryOperator<Host.LaunchSpec> wrongly) {
-        return new HostsAround(sound) {
+    private static Host starting(Host delegate, UnaryOperator<Host.LaunchSpec> mutation) {
+        return new HostsAround(delegate) {
             @Override
             public void start(HostSpec host, LaunchSpec order)
                     throws IOException, InterruptedException {
-                super.start(host, wrongly.apply(order));
+                super.start(host, mutation.apply(order));
             }
         };
     }

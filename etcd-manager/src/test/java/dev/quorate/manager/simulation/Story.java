@@ -5,10 +5,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-/// A run that shows a violation, with as few faults as still show it.
+/// A failing run, shrunk to a minimal set of faults.
 ///
-/// @param found the seed's own scenario
-/// @param shrunk the same with fewer faults
+/// @param found the seed's original scenario
+/// @param shrunk the same scenario with only the necessary faults
 record Story(Scenario found, Scenario shrunk, Violation violation, List<String> told) {
     private static final int LINES_MAX = 120;
 
@@ -16,7 +16,7 @@ record Story(Scenario found, Scenario shrunk, Violation violation, List<String> 
         told = List.copyOf(told);
     }
 
-    /// @param invariant that the shrunk run has to break as well
+    /// @param invariant the invariant that the shrunk run must also violate
     static Story of(Scenario found, Flaws flaws, String invariant) {
         var shrunk = found;
         var tried = 0;
@@ -50,23 +50,23 @@ record Story(Scenario found, Scenario shrunk, Violation violation, List<String> 
             try {
                 var outcome = run.run();
                 throw new IllegalStateException(
-                        "the same run ends differently when it is told: " + outcome);
+                        "the run is not deterministic; with tracing it ends in " + outcome);
             } catch (Violation violation) {
                 return new Story(found, shrunk, violation, run.world().told());
             }
         }
     }
 
-    /// For a person to read.
+    /// Formats the failure report.
     String text() {
         var spec = shrunk.spec();
         var text = new StringBuilder();
         text.append("seed %d: %s%n".formatted(found.seed(), violation.getMessage()));
         text.append(
-                "  replay it: src/test/simulate %s--seed %d%n"
+                "  replay: src/test/simulate %s--seed %d%n"
                         .formatted(found.harmless() ? "--benign " : "", found.seed()));
         text.append(
-                "  etcd %s, %d members, %d hosts, %d daemons, grace %d s for data and %d s for hosts, %d replacements a day%s%n"
+                "  etcd %s, members %d, hosts %d, daemons %d, data loss grace %d s, host loss grace %d s, replacements per day %d%s%n"
                         .formatted(
                                 spec.version(),
                                 spec.members(),
@@ -75,12 +75,12 @@ record Story(Scenario found, Scenario shrunk, Violation violation, List<String> 
                                 spec.replacement().dataLost().toSeconds(),
                                 spec.replacement().hostLost().toSeconds(),
                                 spec.replacement().perDayMax(),
-                                shrunk.founded() ? "" : ", not yet founded"));
+                                shrunk.founded() ? "" : ", not yet bootstrapped"));
         text.append(
-                "  %d of its %d faults are enough:%n"
+                "  minimal faults (%d of %d):%n"
                         .formatted(shrunk.story().size(), found.story().size()));
         shrunk.story().forEach(fault -> text.append("    ").append(fault.told()).append('\n'));
-        text.append("  what happens, in seconds:\n");
+        text.append("  trace (virtual seconds):\n");
         lastLines().forEach(line -> text.append("    ").append(line).append('\n'));
         return text.toString();
     }

@@ -8,18 +8,17 @@ import dev.quorate.manager.spec.value.MemberId;
 import java.util.List;
 import java.util.Optional;
 
-/// An etcd on the client port of a member that does not run. It is alone in its member list, under
-/// the member's own URL.
+/// A foreign etcd on the client port of a stopped member. Its member list contains only itself,
+/// with that member's URL.
 ///
-/// @param clusterId another cluster's; or ours, of one that was removed and that somebody has
-///   started again: it finds no quorum
-/// @param ours whether it is such a one
+/// @param ours true for a removed member of this cluster that was restarted and has no quorum;
+///   false for another cluster
 /// @param since virtual nanoseconds
 record Stranger(Machine machine, long clusterId, boolean ours, long since) {
     private static final long TERM = 99;
     private static final long INDEX = 4_711;
 
-    /// @param ours of this cluster, if the machine has anything of it
+    /// @param ours whether to use this cluster's ID, if the machine has data
     static Stranger on(Machine machine, boolean ours, long now) {
         var known = machine.data().filter(_ -> ours).map(DataDir::clusterId);
         return new Stranger(
@@ -50,7 +49,7 @@ record Stranger(Machine machine, long clusterId, boolean ours, long since) {
                 !ours,
                 true,
                 List.of(),
-                ours ? "no read through the quorum" : "");
+                ours ? "linearizable read failed" : "");
     }
 
     MemberList members(boolean barrier) {

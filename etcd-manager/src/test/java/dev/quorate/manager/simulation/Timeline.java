@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.concurrent.Semaphore;
 
-/// Virtual time. Events happen in the order of their times; actors are programs that block, each on
-/// a thread of its own, of which exactly one runs at any moment. Nothing depends on the speed or
-/// the scheduling of the machine.
+/// A deterministic scheduler with virtual time. Events run in time order. Actors are blocking
+/// programs on their own threads, and exactly one runs at a time, so nothing depends on the
+/// machine's speed or thread scheduling.
 final class Timeline {
     private final PriorityQueue<Event> events = new PriorityQueue<>();
     private final PriorityQueue<Long> notable = new PriorityQueue<>();
@@ -33,12 +33,12 @@ final class Timeline {
         }
     }
 
-    /// What an actor does, until it returns or is [Killed].
+    /// The code of an actor. It runs until it returns or is [Killed].
     interface Part {
         void play() throws InterruptedException;
     }
 
-    /// A program with a thread of its own.
+    /// A simulated process with its own thread.
     static final class Actor {
         private final Semaphore turn = new Semaphore(0);
         private boolean ended;
@@ -54,12 +54,12 @@ final class Timeline {
         this.afterEach = afterEach;
     }
 
-    /// Nanoseconds since the beginning.
+    /// Returns the nanoseconds since the start of the run.
     long now() {
         return now;
     }
 
-    /// How many events have happened.
+    /// Returns the number of events so far.
     long events() {
         return happened;
     }
@@ -74,12 +74,12 @@ final class Timeline {
         events.add(new Event(at, sequence++, action, null));
     }
 
-    /// Something that happens all the time: nobody who rests is woken for it.
+    /// Schedules a background event, which does not wake idle actors.
     void quietlyAfter(Duration delay, Runnable action) {
         events.add(new Event(now + delay.toNanos(), sequence++, action, null));
     }
 
-    /// The time of the next event of note; [Long#MAX_VALUE] when there is none.
+    /// Returns the time of the next non-background event, or [Long#MAX_VALUE].
     long next() {
         while (!notable.isEmpty() && notable.peek() <= now) {
             notable.remove();
@@ -87,7 +87,7 @@ final class Timeline {
         return notable.isEmpty() ? Long.MAX_VALUE : notable.peek();
     }
 
-    /// Begins to play a part, now.
+    /// Starts an actor at the current time.
     Actor play(String name, Part part) {
         var actor = new Actor();
         actors.add(actor);
@@ -100,7 +100,7 @@ final class Timeline {
                             part.play();
                         }
                     } catch (Killed over) {
-                        // As it was meant.
+                        // Expected: the process was killed.
                     } catch (Throwable unexpected) {
                         fail(unexpected);
                     } finally {
@@ -122,7 +122,7 @@ final class Timeline {
         }
     }
 
-    /// Lets time pass for an actor, and everybody else have their turn.
+    /// Suspends an actor while other events and actors run.
     void sleep(Actor actor, long nanos) {
         var wake = now + Math.max(nanos, 0);
         while (!actor.stopped && problem == null) {
@@ -159,9 +159,9 @@ final class Timeline {
         }
     }
 
-    /// Lets everything happen until then.
+    /// Runs all events up to the given time.
     ///
-    /// @throws Violation as soon as one is found
+    /// @throws Violation as soon as an invariant is violated
     void runUntil(long end) {
         horizon = end;
         while (problem == null) {
@@ -186,10 +186,10 @@ final class Timeline {
         if (problem instanceof Violation violation) {
             throw violation;
         }
-        throw new IllegalStateException("a part was not played to its end", problem);
+        throw new IllegalStateException("an actor failed with an unexpected exception", problem);
     }
 
-    /// Ends all actors where they stand.
+    /// Kills all actors.
     void close() {
         for (var actor : actors) {
             if (!actor.ended) {

@@ -2,20 +2,19 @@ package dev.quorate.manager.simulation;
 
 import java.util.Set;
 
-/// Who can vote and who serves, as it is.
+/// The actual voters of the cluster and their health, independent of the manager's view.
 ///
 /// @param at virtual nanoseconds
-/// @param voters by the newest committed member list
-/// @param serving voters that read through the quorum
-/// @param slow voters that do so as well, on a disk that takes longer than a manager waits
+/// @param voters the voters in the newest committed member list
+/// @param serving the voters that serve linearizable reads
+/// @param slow the voters that also serve them, but more slowly than the manager's timeout
 record Truth(long at, Set<Long> voters, Set<Long> serving, Set<Long> slow) {
     static final Truth NONE = new Truth(0, Set.of(), Set.of(), Set.of());
 
-    /// A slow voter is none to rely on when one that works is taken away. One that does not work
-    /// takes nothing with it: with it a quorum had to come from the same others, and from as many
-    /// or more of them, so those who are slow count as they did before.
+    /// Checks whether quorum survives the loss of a member. Slow voters do not count if that member
+    /// is working. They do count if it is already down, because the quorum depended on them before.
     ///
-    /// @param voterGone whether the member loses its vote, or only stops
+    /// @param voterGone true if the member is removed, false if it is only stopped
     boolean survives(long id, boolean voterGone) {
         if (!voters.contains(id)) {
             return true;
@@ -26,12 +25,13 @@ record Truth(long at, Set<Long> voters, Set<Long> serving, Set<Long> slow) {
         return healthy >= left / 2 + 1;
     }
 
-    /// Whether there is a quorum to rely on.
+    /// Checks for a quorum without the slow voters.
     boolean held() {
         return quorum(serving.size());
     }
 
-    /// Whether a quorum commits, be it slowly: enough for a learner, which takes nothing from it.
+    /// Checks for a quorum including the slow voters. That is enough to add a learner, which does
+    /// not affect quorum.
     boolean commits() {
         return quorum(serving.size() + slow.size());
     }

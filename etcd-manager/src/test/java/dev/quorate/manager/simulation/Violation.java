@@ -1,11 +1,10 @@
 package dev.quorate.manager.simulation;
 
-/// Something happened that never may. An error, so that no code under test takes it for a failure
-/// of its own.
+/// An invariant violation. It extends [Error] so that the code under test does not catch it.
 public final class Violation extends Error {
     private final String invariant;
 
-    /// @param invariant which, in a few characters
+    /// @param invariant the invariant's name, as listed in `docs/simulation.md`
     public Violation(String invariant, String what) {
         super(invariant + ": " + what, null, false, false);
         this.invariant = invariant;

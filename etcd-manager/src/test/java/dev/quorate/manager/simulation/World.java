@@ -22,8 +22,8 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
-/// Everything outside the manager's code: machines, links, disks, etcd, the manager's own disk and
-/// clock, and somebody who writes to the cluster.
+/// The simulated environment: machines, network, disks, etcd, the manager's state directory and
+/// clock, and a writing client.
 final class World {
     private static final Instant DAWN = Instant.parse("2026-03-01T00:00:00Z");
     private static final Duration TICK = Duration.ofMillis(400);
@@ -31,7 +31,7 @@ final class World {
     private static final long STIRRED_FOR = Duration.ofSeconds(8).toNanos();
     private static final int EFFECTS_MAX = 3_000;
 
-    /// Commands wait so long for an answer, and take whoever gives it for healthy.
+    /// The probe timeout of commands. A member that answers within it counts as healthy.
     private static final long UNNOTICED_MAX = Duration.ofSeconds(2).toNanos();
 
     private static final long TRANSFER_RATE = 20_000_000;
@@ -45,14 +45,14 @@ final class World {
     private final Rules rules;
     private final Invariants invariants = new Invariants(this);
     private final Cabinet cabinet;
-    private final SplittableRandom chance;
+    private final SplittableRandom random;
     private final SplittableRandom clients;
     private final BitSet acknowledged = new BitSet();
     private final Map<Long, String> tainted = new HashMap<>();
     private final Deque<Mishap> mishaps = new ArrayDeque<>();
     private final List<Raised> alarms = new ArrayList<>();
     private final List<String> told = new ArrayList<>();
-    private final boolean telling;
+    private final boolean tracing;
     private long stirredUntil;
     private boolean ticking;
     private long pids = 100;
@@ -67,28 +67,28 @@ final class World {
     private @Nullable Strike strike;
     private Consumer<Program> onEnd = _ -> {};
 
-    /// What happens to one call of etcd on its way.
+    /// A network fault that affects one etcd request.
     record Mishap(Kind kind, Duration lasting) {
         enum Kind {
             REQUEST_LOST,
-            ANSWER_LOST,
+            RESPONSE_LOST,
             DELAYED
         }
 
         String told() {
             return switch (kind) {
-                case REQUEST_LOST -> "is lost on its way";
-                case ANSWER_LOST -> "arrives, its answer is lost";
-                case DELAYED -> "is held up for %d ms".formatted(lasting.toMillis());
+                case REQUEST_LOST -> "is lost";
+                case RESPONSE_LOST -> "arrives, but its response is lost";
+                case DELAYED -> "is delayed by %d ms".formatted(lasting.toMillis());
             };
         }
     }
 
-    /// An alarm of etcd, known to all of its members. It outlasts the one that raised it.
+    /// An active etcd alarm. All members know it, and it outlives the member that raised it.
     ///
     /// @param at virtual nanoseconds
     record Raised(MemberId member, String name, long at) {
-        /// As a member's status has it.
+        /// Formats the alarm as in a member's status response.
         String told() {
             return member.equals(MemberId.NONE)
                     ? "alarm:%s ".formatted(name)
@@ -97,28 +97,28 @@ final class World {
         }
     }
 
-    /// When the manager's process is ended.
+    /// A planned kill or freeze of a manager process.
     ///
-    /// @param effect the how-manieth effect from now
+    /// @param effect the number of the side effect, counted from now
     record Strike(int effect, boolean before, Duration frozenFor) {
         boolean freezes() {
             return !frozenFor.isZero();
         }
     }
 
-    World(Scenario scenario, boolean telling) {
-        this(scenario, telling, new Rules(scenario.spec().version()));
+    World(Scenario scenario, boolean tracing) {
+        this(scenario, tracing, new Rules(scenario.spec().version()));
     }
 
-    /// @param rules of the etcd that runs here
-    World(Scenario scenario, boolean telling, Rules rules) {
+    /// @param rules the reconfiguration checks of the simulated etcd
+    World(Scenario scenario, boolean tracing, Rules rules) {
         this.scenario = scenario;
-        this.telling = telling;
+        this.tracing = tracing;
         var spec = scenario.spec();
         var seeds = new SplittableRandom(scenario.seed());
         this.network = new Network(spec.hosts().size());
         this.ensemble = new Ensemble(this, seeds.split());
-        this.chance = seeds.split();
+        this.random = seeds.split();
         this.clients = seeds.split();
         this.rules = rules;
         for (var host : spec.hosts()) {
@@ -157,8 +157,8 @@ final class World {
         return cabinet;
     }
 
-    SplittableRandom chance() {
-        return chance;
+    SplittableRandom random() {
+        return random;
     }
 
     List<Machine> machines() {
@@ -169,7 +169,7 @@ final class World {
         return machines.stream().filter(at -> at.name().equals(host)).findFirst().orElseThrow();
     }
 
-    /// Where a host of the specification leads: what lies in its directory is its member.
+    /// Resolves a host in the spec to a machine, by its data directory.
     Machine machine(HostSpec host) {
         return machines.stream()
                 .filter(at -> at.spec().dataDir().equals(host.dataDir()))
@@ -189,7 +189,7 @@ final class World {
         return timeline.now();
     }
 
-    /// The clock of the manager's machine.
+    /// Returns the wall-clock time on the manager's machine.
     Instant wall() {
         return DAWN.plusNanos(timeline.now()).plus(clockOffset);
     }
@@ -206,15 +206,15 @@ final class World {
         return scenario.dbBytes() + linesWritten * 100;
     }
 
-    /// What a new member's first transfer takes.
+    /// Returns the duration of a new member's initial snapshot transfer.
     long transferNanos() {
         return dbBytes() * 1_000 / (TRANSFER_RATE / 1_000_000);
     }
 
-    /// For the story of a run.
+    /// Adds a line to the trace.
     @SuppressWarnings("AnnotateFormatMethod")
     void tell(String format, Object... arguments) {
-        if (telling) {
+        if (tracing) {
             var seconds = now() / 1_000_000_000.0;
             told.add("%10.3f  ".formatted(seconds) + format.formatted(arguments));
         }
@@ -224,7 +224,7 @@ final class World {
         return told;
     }
 
-    /// Something has changed: raft has work to do for a while.
+    /// Runs Raft at a faster tick for a while, after a change.
     void stir() {
         stirredUntil = now() + STIRRED_FOR;
         ensemble.unsettle();
@@ -247,7 +247,7 @@ final class World {
         }
     }
 
-    /// Raft's heartbeats, and a client that writes now and then.
+    /// Starts the periodic Raft heartbeat.
     void live() {
         ensemble.settle();
         timeline.quietlyAfter(CALM_TICK, this::live);
@@ -256,7 +256,7 @@ final class World {
     void write() {
         var machine = machines.get(clients.nextInt(machines.size()));
         var lines = 1 + clients.nextInt(scenario.linesMax());
-        // Either alarm refuses puts; reads and changes of membership go on.
+        // Both alarms block puts. Reads and membership changes still work.
         if (alarms.isEmpty()
                 && machine.up()
                 && machine.process().filter(ensemble::serves).isPresent()) {
@@ -281,7 +281,7 @@ final class World {
         return acknowledged;
     }
 
-    /// This member's memory is gone: it may have promised what it no longer knows.
+    /// Marks a member that has lost state, and so may have forgotten votes or acknowledged entries.
     void taint(DataDir data, String why) {
         tainted.putIfAbsent(data.memberId(), why);
         tell("member %016x must never run again: %s", data.memberId(), why);
@@ -291,7 +291,7 @@ final class World {
         return Optional.ofNullable(tainted.get(memberId));
     }
 
-    /// Whether anything was lost for good.
+    /// Checks whether any data or host was permanently lost.
     boolean harmed() {
         return !tainted.isEmpty()
                 || machines.stream()
@@ -299,7 +299,7 @@ final class World {
                                 at -> at.lost() || at.data().filter(DataDir::damaged).isPresent());
     }
 
-    /// The member list with the most behind it, and who serves by it.
+    /// Returns the actual voters and their health.
     Truth truth() {
         ensemble.settle();
         var config = config();
@@ -318,7 +318,7 @@ final class World {
         return new Truth(now(), voters, serving, slow);
     }
 
-    /// The newest committed member list that is on any disk.
+    /// Returns the newest committed member list on any disk.
     Config config() {
         DataDir newest = null;
         for (var machine : machines) {
@@ -348,19 +348,19 @@ final class World {
         strike = next;
     }
 
-    /// A command was refused: its person reads why.
+    /// Records the error code of a refused command for the operator.
     void refused(String code) {
         lastRefusal = code;
     }
 
-    /// What the last command was refused for; empty when it was not.
+    /// Returns and clears the error code of the last refused command; empty if there is none.
     String takeRefusal() {
         var code = lastRefusal;
         lastRefusal = "";
         return code;
     }
 
-    /// A fault has met somebody.
+    /// Counts a fault that had an effect.
     void disturb() {
         disturbances++;
     }
@@ -373,7 +373,7 @@ final class World {
         pausedSince = now();
     }
 
-    /// Virtual nanoseconds.
+    /// Returns the start of the pause in virtual nanoseconds.
     long pausedSince() {
         return pausedSince;
     }
@@ -381,12 +381,12 @@ final class World {
     int countEffect(Program program) {
         invariants.acting(program);
         if (++effectsInAll > EFFECTS_MAX) {
-            throw new Violation("liveness", "%d effects and no end".formatted(EFFECTS_MAX));
+            throw new Violation("liveness", "more than %d side effects".formatted(EFFECTS_MAX));
         }
         return ++effects;
     }
 
-    /// Whether a program is still to be ended or stopped.
+    /// Checks whether a planned kill or freeze is still pending.
     boolean strikes() {
         return strike != null;
     }
@@ -395,14 +395,14 @@ final class World {
         return effects;
     }
 
-    /// Ends or stops a program at one of its effects, when that was planned.
+    /// Kills or freezes a process if that was planned for this side effect.
     void strike(Program program, int number, String what, boolean before) {
         var planned = strike;
         if (planned == null || planned.effect() != number || planned.before() != before) {
             return;
         }
         strike = null;
-        tell("%s, %s: %s", program.name(), before ? "about to" : "just did", what);
+        tell("%s, %s: %s", program.name(), before ? "before" : "after", what);
         if (planned.freezes()) {
             program.freeze(planned.frozenFor());
         } else {
@@ -410,7 +410,7 @@ final class World {
         }
     }
 
-    /// @param listener told of every program that has ended
+    /// @param listener called for every process that exits
     void onEnd(Consumer<Program> listener) {
         onEnd = listener;
     }

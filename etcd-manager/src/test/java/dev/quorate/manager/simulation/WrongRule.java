@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.Set;
 
-/// Rules of the model that are bent: the recordings of real etcd have to show each.
+/// Deliberate mutations of the etcd model. The recordings of real etcd must detect each one.
 enum WrongRule {
     ADDS_WITH_ONE_VOTER_TOO_FEW {
         @Override
@@ -19,7 +19,7 @@ enum WrongRule {
             };
         }
     },
-    ADDS_BY_THE_OLD_RULE_OR_THE_NEW {
+    USES_ADD_RULE_OF_WRONG_VERSION {
         @Override
         Rules of(EtcdVersion version) {
             return new Rules(version) {
@@ -31,7 +31,7 @@ enum WrongRule {
             };
         }
     },
-    COUNTS_YOUNG_CONNECTIONS {
+    IGNORES_HEALTH_INTERVAL {
         @Override
         Rules of(EtcdVersion version) {
             return new Rules(version) {
@@ -42,7 +42,7 @@ enum WrongRule {
             };
         }
     },
-    ADDS_VOTERS_BESIDE_UNSTARTED_ONES {
+    IGNORES_UNSTARTED_VOTERS {
         @Override
         Rules of(EtcdVersion version) {
             return new Rules(version) {
@@ -64,7 +64,7 @@ enum WrongRule {
             };
         }
     },
-    KEEPS_A_MAJORITY_TOO_LARGE {
+    REMOVAL_NEEDS_ONE_VOTER_TOO_MANY {
         @Override
         Rules of(EtcdVersion version) {
             return new Rules(version) {
@@ -75,7 +75,7 @@ enum WrongRule {
             };
         }
     },
-    TAKES_ANY_NUMBER_OF_LEARNERS {
+    ALLOWS_UNLIMITED_LEARNERS {
         @Override
         Rules of(EtcdVersion version) {
             return new Rules(version) {
@@ -97,7 +97,7 @@ enum WrongRule {
             };
         }
     },
-    PROMOTES_WHO_IS_NOT_READY {
+    PROMOTES_UNREADY_LEARNER {
         @Override
         Rules of(EtcdVersion version) {
             return new Rules(version) {
@@ -108,7 +108,7 @@ enum WrongRule {
             };
         }
     },
-    LOOKS_FOR_WHOM_IT_PROMOTES_IN_EVERY_VERSION {
+    CHECKS_LEARNER_EXISTS_IN_EVERY_VERSION {
         @Override
         Rules of(EtcdVersion version) {
             return new Rules(version) {
@@ -119,7 +119,7 @@ enum WrongRule {
             };
         }
     },
-    LETS_A_FOUNDER_FOUND_AGAIN {
+    ALLOWS_SECOND_BOOTSTRAP {
         @Override
         Rules of(EtcdVersion version) {
             return new Rules(version) {

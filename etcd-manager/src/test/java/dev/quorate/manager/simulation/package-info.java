@@ -1,5 +1,5 @@
-/// Planner, control and apply, run unchanged on a model of etcd, hosts, disks and networks in
-/// virtual time. See `docs/simulation.md`.
+/// Runs the real planner, reconciler and step executor against a deterministic model of etcd,
+/// hosts, disks and networks. See `docs/simulation.md`.
 @NullMarked
 package dev.quorate.manager.simulation;
 

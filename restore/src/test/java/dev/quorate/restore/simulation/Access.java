@@ -22,7 +22,7 @@ import java.util.HexFormat;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// The store as one program of the manager reaches it.
+/// The backup store client of one simulated process, with fault injection.
 record Access(World world, Program program) implements BackupStore {
     @Override
     public PutResult put(ObjectKey key, ObjectSource source, PutCondition condition)
@@ -53,16 +53,16 @@ record Access(World world, Program program) implements BackupStore {
         }
     }
 
-    /// What the store makes of it. Without the card of the cluster nothing goes on until a person
-    /// puts it back, so that is spared.
+    /// Returns the bytes that the store actually keeps. `cluster.json` and lineage records are
+    /// never corrupted, because only an operator could repair them.
     private byte[] kept(ObjectKey key, byte[] bytes) {
         if (key.text().endsWith("/cluster.json") || key.text().contains("/lineages/")) {
             return bytes;
         }
-        if (program.befalls(Kind.CUT, key.text())) {
+        if (program.befalls(Kind.TRUNCATED_WRITE, key.text())) {
             return Arrays.copyOf(bytes, bytes.length / 2);
         }
-        return program.befalls(Kind.ROTTEN, key.text()) ? World.rotten(bytes) : bytes;
+        return program.befalls(Kind.CORRUPTED_WRITE, key.text()) ? World.rotten(bytes) : bytes;
     }
 
     @Override
@@ -102,7 +102,7 @@ record Access(World world, Program program) implements BackupStore {
                                 return key;
                             });
         } catch (InterruptedException never) {
-            throw new IllegalStateException("nobody interrupts the model", never);
+            throw new IllegalStateException("unexpected interrupt", never);
         }
     }
 

@@ -11,12 +11,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// The objects of a store as they are, and as a listing shows them that is late.
+/// An in-memory object store that keeps its history, so that it can serve stale listings.
 final class Bucket {
     private final TreeMap<ObjectKey, Item> items = new TreeMap<>();
     private final List<Change> changes = new ArrayList<>();
 
-    /// Its bytes are not to be changed.
+    /// A stored object. Do not modify the bytes.
     record Item(byte[] bytes, Instant modified) {}
 
     private record Change(Instant at, ObjectKey key, @Nullable Item item) {}
@@ -41,7 +41,7 @@ final class Bucket {
         }
     }
 
-    /// What there was at a time.
+    /// Lists the objects that existed at the given time.
     List<StoredObject> listing(String folder, Instant asOf) {
         var shown = new TreeMap<ObjectKey, Item>();
         for (var change : changes) {

@@ -21,21 +21,21 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// Nothing goes wrong any more: everything that was interrupted is done again, and what the store
-/// promises is brought back and held against what the clusters had.
+/// The last phase of a run, without faults. Reruns interrupted work, then restores revisions from
+/// the recovery window and compares them with the clusters' real histories.
 record Ending(World world, Ground ground, Restoring restoring, Attempts attempts) {
-    /// How a restore says that what it needs is not there any more.
+    /// The failures with which a restore reports that required data is gone.
     private static final Set<Failure> GONE =
             Set.of(Failure.TARGET_UNREACHABLE, Failure.MISMATCH, Failure.NOT_FOUND);
 
-    /// Has the manager do something.
+    /// Runs a manager action.
     @FunctionalInterface
     interface Attempts {
         Optional<OperatorException> make(Deed deed, int size, Optional<Step.Mishap> mishap);
     }
 
     String await() throws IOException, InterruptedException {
-        world.tell("all is mended");
+        world.tell("all faults ended");
         if (restoring.unfinished()) {
             var refused = attempts.make(Deed.RESTORE, 1, Optional.empty());
             if (refused.filter(why -> !GONE.contains(why.failure())).isPresent()) {
@@ -59,8 +59,8 @@ record Ending(World world, Ground ground, Restoring restoring, Attempts attempts
         var last = site.ledger().last(lineage);
         if (last != life.store().revision()) {
             throw new Violation(
-                    "I-O1",
-                    "all is mended, the cluster is at revision %d, and %d can be brought back"
+                    "liveness",
+                    "after all faults ended, the cluster is at revision %d but the newest restorable revision is %d"
                             .formatted(life.store().revision(), last));
         }
         world.rules().namesAllHoles(site);
@@ -70,14 +70,14 @@ record Ending(World world, Ground ground, Restoring restoring, Attempts attempts
             comesBack(shelf, range, range.last());
             comesBack(shelf, range, (range.first() + range.last()) / 2);
         }
-        return "%d clusters, %d objects, %d ranges"
+        return "clusters: %d, objects: %d, ranges: %d"
                 .formatted(world.sites().size(), world.bucket().keys().size(), ranges.size());
     }
 
     private static Violation fails(Deed deed, OperatorException refused) {
         return new Violation(
-                "I-O1",
-                "all is mended, and %s fails: %s %s"
+                "liveness",
+                "%s failed after all faults ended: %s %s"
                         .formatted(deed, refused.code(), refused.problem()));
     }
 
@@ -85,7 +85,8 @@ record Ending(World world, Ground ground, Restoring restoring, Attempts attempts
         return new Shown(world.bucket(), _ -> true);
     }
 
-    /// A restore gives what some cluster had at this revision, or says that something is damaged.
+    /// Checks that a restore yields a cluster's real state at this revision. It may fail only if
+    /// the lineage was damaged.
     private void comesBack(Shelf shelf, Range range, long revision)
             throws IOException, InterruptedException {
         var file = shelf.scratch().file();
@@ -105,8 +106,8 @@ record Ending(World world, Ground ground, Restoring restoring, Attempts attempts
         } catch (OperatorException refused) {
             if (!world.rules().spoilt(range.lineage())) {
                 throw new Violation(
-                        "window",
-                        "revision %d of %s is promised and does not come back: %s %s"
+                        "window-restorable",
+                        "revision %d of %s is in the recovery window but cannot be restored: %s %s"
                                 .formatted(
                                         revision,
                                         range.lineage(),

@@ -6,19 +6,19 @@ import dev.quorate.backup.store.BackupStore;
 
 import java.util.function.UnaryOperator;
 
-/// What is wrong with the manager in a run.
+/// Hooks through which a planted bug changes the manager's behavior.
 ///
-/// @param store how it uses the store
-/// @param policy what it makes of the rules of retention
-/// @param plan what it makes of a plan by them
-/// @param heedsNoHold whether it goes on when another has taken over
-/// @param reusesTheToken whether a restored cluster gets the token of the one before
+/// @param store wraps the backup store
+/// @param policy alters the retention policy
+/// @param plan alters the prune plan
+/// @param ignoresLostLock whether a process continues after losing its lock
+/// @param reusesClusterToken whether a restored cluster reuses the source's cluster token
 record Flaws(
         UnaryOperator<BackupStore> store,
         UnaryOperator<RetentionPolicy> policy,
         UnaryOperator<PrunePlan> plan,
-        boolean heedsNoHold,
-        boolean reusesTheToken) {
+        boolean ignoresLostLock,
+        boolean reusesClusterToken) {
     static final Flaws NONE =
             new Flaws(
                     UnaryOperator.identity(),
@@ -26,8 +26,9 @@ record Flaws(
                     UnaryOperator.identity(),
                     false,
                     false);
-    static final Flaws HEEDS_NO_HOLD = new Flaws(NONE.store, NONE.policy, NONE.plan, true, false);
-    static final Flaws REUSES_THE_TOKEN =
+    static final Flaws IGNORES_LOST_LOCK =
+            new Flaws(NONE.store, NONE.policy, NONE.plan, true, false);
+    static final Flaws REUSES_CLUSTER_TOKEN =
             new Flaws(NONE.store, NONE.policy, NONE.plan, false, true);
 
     static Flaws inStore(UnaryOperator<BackupStore> store) {

@@ -22,7 +22,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.Function;
 
-/// The manager's own disk in one run: a home with one cluster, made once and copied for each run.
+/// The manager's state directory for one run, copied from a template with one cluster.
 final class Ground implements AutoCloseable {
     static final String CLUSTER = "c";
 
@@ -36,7 +36,7 @@ final class Ground implements AutoCloseable {
         this.home = StateDirectory.open(root);
     }
 
-    /// Makes a home of which [#copy] makes others.
+    /// Creates the template for [#copy].
     static void prepare(Path template) throws IOException {
         var home = StateDirectory.open(template);
         new ClusterRegistry(home, () -> World.DAWN, new Random(0))
@@ -86,16 +86,18 @@ final class Ground implements AutoCloseable {
         }
     }
 
-    /// What the manager knows of a cluster beside its certificates and its specification.
+    /// Deletes the manager's local state for a cluster, except certificates and the spec.
     void forget(Site site) throws IOException {
         for (var known : List.of("records", "spool", "chains")) {
             DurableFiles.deleteTree(site.cluster().state().directory().resolve(known));
         }
-        // Whoever does anything holds a role first, and finds or makes the place for that.
+        // Real commands take a lock first, which recreates the lock directory.
         var _ = site.cluster().state().locks();
     }
 
-    /// @param size decides which segment it is
+    /// Corrupts a spooled segment.
+    ///
+    /// @param size selects the segment
     static void rot(Site site, int size) throws IOException {
         var spool = site.cluster().state().directory().resolve("spool");
         if (!Files.isDirectory(spool)) {

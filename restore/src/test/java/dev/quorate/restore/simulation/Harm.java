@@ -2,11 +2,11 @@ package dev.quorate.restore.simulation;
 
 import dev.quorate.restore.simulation.Step.Deed;
 
-/// What a store, or somebody who can write to it, does to objects of the cluster.
+/// Corrupts or deletes a cluster's objects in the store.
 record Harm(World world) {
     private static final int SCATTER = 7_919;
 
-    /// @param size decides which object it is
+    /// @param size selects the object
     void happens(Deed deed, int size) {
         var folder = world.site().name();
         var objects =
@@ -22,7 +22,7 @@ record Harm(World world) {
         world.tell("%s %s", deed, key);
         world.change(
                 key,
-                deed == Deed.VANISH
+                deed == Deed.DELETE_OBJECT
                         ? null
                         : World.rotten(world.bucket().find(key).orElseThrow().bytes()));
     }

@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// What a store truly holds of one cluster, read anew object by object whenever one has changed.
+/// Tracks what the store actually contains for one cluster, rereading each object when it changes.
 final class Ledger {
     private final Bucket bucket;
     private final String cluster;
@@ -34,7 +34,7 @@ final class Ledger {
         this.key = key;
     }
 
-    /// An object was put, changed or deleted.
+    /// Rereads an object that was written, changed or deleted.
     void changed(ObjectKey object) {
         var parts = object.text().split("/", -1);
         if (!parts[0].equals(cluster) || parts.length < 4) {
@@ -48,11 +48,11 @@ final class Ledger {
                 default -> {}
             }
         } catch (IOException never) {
-            throw new IllegalStateException("nothing is in the way", never);
+            throw new IllegalStateException("unexpected error from the in-memory store", never);
         }
     }
 
-    /// @param folder lineage and id
+    /// @param folder the lineage and backup ID
     private void readBackup(String folder) throws IOException {
         var shown =
                 new Shown(
@@ -81,7 +81,7 @@ final class Ledger {
         return ChangeLog.open(new Shown(bucket, object::equals), cluster, key).catalogue();
     }
 
-    /// The backup to which an object belongs.
+    /// Returns the backup that an object belongs to.
     Optional<Backup> backup(ObjectKey object) {
         var parts = object.text().split("/", -1);
         return parts.length == 5 && parts[1].equals("snapshots")
@@ -89,7 +89,7 @@ final class Ledger {
                 : Optional.empty();
     }
 
-    /// Where the data of a backup lies.
+    /// Returns the key of a backup's data object.
     ObjectKey data(Backup backup) {
         return new ObjectKey(
                 BackupRepository.open(all(), cluster).location(backup.manifest()) + "data.zst");
@@ -99,7 +99,7 @@ final class Ledger {
         return new Shown(bucket, _ -> true);
     }
 
-    /// Those that a restore would take unasked and that are there.
+    /// Returns the backups that have their data and that a restore would select by default.
     List<Backup> verified() {
         return backups.values().stream()
                 .filter(backup -> backup.choosable(key) && bucket.find(data(backup)).isPresent())
@@ -114,7 +114,6 @@ final class Ledger {
                                 .thenComparing(Backup::id));
     }
 
-    /// What can be brought back.
     RecoveryWindow window() {
         return RecoveryWindow.of(
                 new Catalog(cluster, verified(), List.of(), List.of()),
@@ -130,14 +129,15 @@ final class Ledger {
         return Optional.ofNullable(segments.get(object.text()));
     }
 
-    /// Whether there was an archive already: between snapshots from before, nothing is missing.
+    /// Checks whether archiving began before the gap. Revisions between earlier snapshots do not
+    /// count as missing.
     boolean archivedBefore(Hole hole) {
         return segments.values().stream()
                 .anyMatch(entry ->
                         entry.lineage().equals(hole.lineage()) && entry.first() <= hole.last());
     }
 
-    /// The last revision of a lineage that is archived or in a snapshot; 0 for none.
+    /// Returns the last revision of a lineage in the archive or a snapshot, or 0.
     long last(LineageId lineage) {
         return window().ranges().stream()
                 .filter(range -> range.lineage().equals(lineage))

@@ -31,9 +31,9 @@ final class Machine implements Host {
     private @Nullable Life life;
     private boolean running;
 
-    /// What is in a data directory.
+    /// The contents of a data directory.
     ///
-    /// @param clusterId made of the token, as etcd does
+    /// @param clusterId derived from the cluster token, as in etcd
     record Life(long clusterId, MemberId member, String name, SmallEtcd store) {
         static Life of(String token, String name, SmallEtcd store) {
             var clusterId = id(token);
@@ -58,7 +58,7 @@ final class Machine implements Host {
         return spec.peerUrl();
     }
 
-    /// As a creation leaves it.
+    /// Sets up the state that `cluster create` would leave.
     void found(IdentityRecord identity, Life first) {
         world.rules().starting(first);
         record = identity;
@@ -66,12 +66,12 @@ final class Machine implements Host {
         running = true;
     }
 
-    /// The member that serves.
+    /// Returns the member if it is running.
     Optional<Life> serving() {
         return running ? Optional.ofNullable(life) : Optional.empty();
     }
 
-    /// Its disk holds another history of the same cluster.
+    /// Replaces the data with a different history of the same cluster.
     void setBack(SmallEtcd other) {
         var now = life;
         if (now != null) {
@@ -108,7 +108,7 @@ final class Machine implements Host {
                                         return what;
                                     });
         } catch (InterruptedException never) {
-            throw new IllegalStateException("nobody interrupts the model", never);
+            throw new IllegalStateException("unexpected interrupt", never);
         }
     }
 
@@ -123,8 +123,8 @@ final class Machine implements Host {
                                 Failure.REFUSED,
                                 dev.quorate.ErrorCode.DATA_NOT_PLACED,
                                 "there is no data on " + host.name(),
-                                "etcd was not started",
-                                "look at it");
+                                "etcd was not started.",
+                                "inspect the host");
                     }
                     if (!running) {
                         world.rules().starting(placed);
@@ -140,7 +140,7 @@ final class Machine implements Host {
 
     @Override
     public Optional<Path> quarantine(HostSpec host, String reason) {
-        throw new IllegalStateException("nobody gives up a member here");
+        throw new IllegalStateException("quarantine is not modeled");
     }
 
     @Override

@@ -30,10 +30,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// What the manager's commands and its daemon do, each time as a new process.
+/// Runs the manager's backup, archive, verify, prune and restore actions, each as a new process.
 final class Manager {
-    /// Segments of a few revisions, of which every three are merged; trouble takes the time that
-    /// the world gives it.
+    /// Uses segments of a few revisions, merged in threes. Retries do not wait, because the model
+    /// advances time itself.
     private static final ArchiveSettings ARCHIVE = often(ArchiveSettings.DEFAULT);
 
     private static final int PUBLISHED_MAX = 1_000;
@@ -68,13 +68,21 @@ final class Manager {
         switch (deed) {
             case BACKUP ->
                     world.tell(
-                            "%s took %s", program.name(), backup(program, site, store).revision());
+                            "%s took a snapshot at revision %s",
+                            program.name(), backup(program, site, store).revision());
             case ARCHIVE -> archive(program, site, store);
             case VERIFY -> verify(program, site, store, size > 10 ? 100 : 5 * size);
             case PRUNE -> prune(program, site, store);
             case RESTORE -> restoring.restore(site, store, size);
-            case WRITE, COMPACT, SET_BACK, ROT, VANISH, PLANT, FORGET, ROT_AT_HOME ->
-                    throw new IllegalArgumentException(deed + " is nothing that a manager does");
+            case WRITE,
+                    COMPACT,
+                    ROLLBACK,
+                    CORRUPT_OBJECT,
+                    DELETE_OBJECT,
+                    FORGE_BACKUP,
+                    LOSE_LOCAL_STATE,
+                    CORRUPT_SPOOL ->
+                    throw new IllegalArgumentException(deed + " is not a manager action");
         }
     }
 
@@ -95,7 +103,8 @@ final class Manager {
                 manifest.takenAt());
     }
 
-    /// What an archiver does between what it is told. It is called before the archiver is there.
+    /// Drives the archiver between watch responses. Created first, because the archiver's client
+    /// needs it.
     private static final class Turns {
         private @Nullable ArchiverInTurns archiver;
 
@@ -112,7 +121,7 @@ final class Manager {
                 try {
                     archiver.publish();
                 } catch (InterruptedException told) {
-                    throw new IllegalStateException("nobody interrupts it", told);
+                    throw new IllegalStateException("unexpected interrupt", told);
                 }
             }
         }
@@ -154,17 +163,18 @@ final class Manager {
         var left = PUBLISHED_MAX;
         while (archiver.status().spooledSegments() > 0 && archiver.publish()) {
             if (--left == 0) {
-                throw new IllegalStateException("the spool has no end");
+                throw new IllegalStateException("the spool never drains");
             }
         }
-        // Here a program that missed something deletes nothing; one that lives on would ask again.
+        // A process with a failed read deletes nothing here. A long-running one would retry the
+        // read.
         if (archiver.status().spooledSegments() == 0 && !program.blind()) {
             archiver.tidy();
             archiver.tidy();
         }
         var status = archiver.status();
         world.tell(
-                "%s archived up to %d of %d; %d segments wait%s",
+                "%s archived up to revision %d of %d, spooled segments: %d%s",
                 program.name(),
                 status.archivedRevision(),
                 status.receivedRevision(),
@@ -185,13 +195,13 @@ final class Manager {
                                 ScratchDirectory.at(site.cluster().state().scratch()),
                                 TransferListener.none())
                         .run(percent, VerificationLevel.STRUCTURE);
-        findings.problems().forEach(problem -> world.tell("found: %s", problem));
-        // No store of this world loses a snapshot that was in it.
+        findings.problems().forEach(problem -> world.tell("verify found: %s", problem));
+        // The modeled store never loses a snapshot in a way that justifies this finding.
         findings.problems().stream()
                 .filter(problem -> problem.problem().contains("snapshots before"))
                 .findFirst()
                 .ifPresent(alarm -> {
-                    throw new Violation("false alarm", alarm.toString());
+                    throw new Violation("no-false-alarm", alarm.toString());
                 });
     }
 
@@ -207,7 +217,7 @@ final class Manager {
         var plan = world.flaws().plan().apply(retention.plan());
         var done = retention.carryOut(plan, program::check);
         world.tell(
-                "%s removed %d backups and %d segments",
+                "%s pruned backups: %d, segments: %d",
                 program.name(), done.backups().size(), done.segments());
     }
 }

@@ -21,9 +21,9 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/// The only member of a cluster, as the manager asks it.
+/// The etcd client for a single-member cluster.
 ///
-/// @param asked is told each time that a watch is asked whether it has told all that there is
+/// @param asked called on each poll of a watch, with true if the watch has caught up
 record ModelEtcd(Machine machine, Consumer<Boolean> asked) implements Etcd, WatchClient {
     private static final long TERM = 2;
 
@@ -79,7 +79,7 @@ record ModelEtcd(Machine machine, Consumer<Boolean> asked) implements Etcd, Watc
 
     @Override
     public ChangeOutcome change(Endpoint endpoint, MembershipChange change, Duration deadline) {
-        throw new IllegalStateException("nobody changes the members here");
+        throw new IllegalStateException("membership changes are not modeled");
     }
 
     @Override

@@ -14,7 +14,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/// The official tool: it makes a member's data of the file that it is given.
+/// Models `etcdutl snapshot restore`, which creates a member's data from a snapshot file.
 record ModelRestore(World world, Path file) implements RestoredData {
     @Override
     public Path prepare(String member, List<Peer> peers, String incarnation, Path near)
@@ -32,12 +32,14 @@ record ModelRestore(World world, Path file) implements RestoredData {
             return switch (snapshot.verify(TrailerRule.REQUIRED)) {
                 case SnapshotVerdict.Sound(var report) -> report;
                 case SnapshotVerdict.Unsound(var findings) ->
-                        throw new Violation("restored", "the file is not sound: " + findings);
+                        throw new Violation(
+                                "restored-data-matches",
+                                "the snapshot file is corrupt: " + findings);
             };
         }
     }
 
-    /// The history that a cluster had and that is in a file.
+    /// Finds the cluster history that matches a snapshot file.
     static SmallEtcd source(World world, SnapshotReport report) {
         return world.histories().stream()
                 .filter(history -> report.revision() <= history.revision())
@@ -47,8 +49,8 @@ record ModelRestore(World world, Path file) implements RestoredData {
                 .findFirst()
                 .orElseThrow(() ->
                         new Violation(
-                                "restored",
-                                "no cluster ever had at revision %d what was brought back"
+                                "restored-data-matches",
+                                "the restored data matches no cluster's state at revision %d"
                                         .formatted(report.revision())));
     }
 

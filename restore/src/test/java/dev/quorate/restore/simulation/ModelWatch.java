@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// A watch that tells what there was when it was opened, a few revisions at a time.
+/// A watch that delivers the changes that existed when it was opened, a few revisions at a time.
 final class ModelWatch implements WatchStream {
     private static final int REVISIONS = 3;
 
@@ -21,7 +21,7 @@ final class ModelWatch implements WatchStream {
     ModelWatch(SmallEtcd store, long start, Consumer<Boolean> asked) {
         this.store = store;
         this.left = new ArrayList<>(store.changesFrom(start));
-        // Before 3.5.16 a compaction takes the deletions at its own revision, too.
+        // Before 3.5.16, a compaction also drops the deletions at its own revision.
         left.removeIf(change -> change.deletion() && change.revision() == store.compactRevision());
         this.start = start;
         this.asked = asked;

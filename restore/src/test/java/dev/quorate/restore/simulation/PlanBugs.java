@@ -11,7 +11,7 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/// Wrong plans of retention.
+/// Planted bugs in retention.
 final class PlanBugs {
     private PlanBugs() {}
 
@@ -38,8 +38,8 @@ final class PlanBugs {
                 plan.after());
     }
 
-    /// Where there is another.
-    static PrunePlan removesTheNewestVerified(PrunePlan plan) {
+    /// Removes the newest verified backup if an older one exists.
+    static PrunePlan prunesNewestVerified(PrunePlan plan) {
         return removing(
                 plan, one -> newest(plan).equals(Optional.of(one)) && olderVerified(plan, one));
     }
@@ -52,8 +52,8 @@ final class PlanBugs {
                                 && !one.equals(than));
     }
 
-    /// The newest of each lineage is enough for anybody.
-    static PrunePlan removesTheBaseOfTheWindow(PrunePlan plan) {
+    /// Keeps only the newest verified backup of each lineage.
+    static PrunePlan prunesWindowBase(PrunePlan plan) {
         return removing(
                 plan,
                 one ->
@@ -65,8 +65,8 @@ final class PlanBugs {
                                                 && other.id().revision() > one.id().revision()));
     }
 
-    /// What came before the newest snapshot is history.
-    static RetentionPolicy knowsNoWindow(RetentionPolicy policy) {
+    /// Sets the recovery window to zero.
+    static RetentionPolicy ignoresRecoveryWindow(RetentionPolicy policy) {
         return new RetentionPolicy(policy.keep(), Duration.ZERO);
     }
 }

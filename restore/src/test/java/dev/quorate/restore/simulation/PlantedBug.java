@@ -1,18 +1,17 @@
 package dev.quorate.restore.simulation;
 
-/// Bugs that managers of backups have had, each planted by itself: the simulation has to find them
-/// all.
-@SuppressWarnings("ImmutableEnumChecker") // functions without a state
+/// Bugs that backup managers have had. The simulation must detect each one.
+@SuppressWarnings("ImmutableEnumChecker") // The fields are stateless functions.
 enum PlantedBug {
-    COUNTS_BEFORE_READING_BACK(Flaws.inStore(StoreBugs::countsBeforeReadingBack)),
-    PUBLISHES_THE_MANIFEST_FIRST(Flaws.inStore(StoreBugs::publishesTheManifestFirst)),
-    PRUNES_THE_NEWEST_VERIFIED(Flaws.inPlans(PlanBugs::removesTheNewestVerified)),
-    PRUNES_THE_BASE_OF_THE_WINDOW(Flaws.inPlans(PlanBugs::removesTheBaseOfTheWindow)),
-    KNOWS_NO_WINDOW(Flaws.inPolicy(PlanBugs::knowsNoWindow)),
-    HIDES_A_GAP(Flaws.inStore(StoreBugs::hidesAGap)),
-    GOES_ON_WHEN_HISTORY_WAS_SET_BACK(Flaws.inStore(StoreBugs::goesOnWhenHistoryWasSetBack)),
-    HEEDS_NO_HOLD(Flaws.HEEDS_NO_HOLD),
-    REUSES_THE_TOKEN(Flaws.REUSES_THE_TOKEN);
+    SKIPS_READ_BACK(Flaws.inStore(StoreBugs::skipsReadBack)),
+    PUBLISHES_MANIFEST_FIRST(Flaws.inStore(StoreBugs::publishesManifestFirst)),
+    PRUNES_NEWEST_VERIFIED(Flaws.inPlans(PlanBugs::prunesNewestVerified)),
+    PRUNES_WINDOW_BASE(Flaws.inPlans(PlanBugs::prunesWindowBase)),
+    IGNORES_RECOVERY_WINDOW(Flaws.inPolicy(PlanBugs::ignoresRecoveryWindow)),
+    DROPS_GAP_RECORDS(Flaws.inStore(StoreBugs::dropsGapRecords)),
+    IGNORES_ROLLBACK(Flaws.inStore(StoreBugs::ignoresRollback)),
+    IGNORES_LOST_LOCK(Flaws.IGNORES_LOST_LOCK),
+    REUSES_CLUSTER_TOKEN(Flaws.REUSES_CLUSTER_TOKEN);
 
     private final Flaws flaws;
 

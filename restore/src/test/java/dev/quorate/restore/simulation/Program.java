@@ -14,12 +14,12 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/// A process of the manager that does one thing, and what befalls it on the way.
+/// A simulated manager process that performs one action, with at most one injected fault.
 final class Program implements HeldLock {
     private static final Duration CALL = Duration.ofMillis(20);
     private static final Duration NO_ANSWER = Duration.ofSeconds(2);
 
-    /// After so many somebody wonders, and ends what goes on by itself.
+    /// The number of store calls after which a background loop is stopped.
     private static final int CALLS_MAX = 3_000;
 
     private final World world;
@@ -39,11 +39,11 @@ final class Program implements HeldLock {
         this.world = world;
         this.name = name;
         this.mishap = mishap;
-        mishap.filter(it -> it.kind() == Mishap.Kind.AWAY && it.effect() == 1)
+        mishap.filter(it -> it.kind() == Mishap.Kind.STORE_DOWN && it.effect() == 1)
                 .ifPresent(it -> awayUntil = world.now().plusSeconds(it.size()));
     }
 
-    /// An effect on the world outside.
+    /// A side effect outside the process.
     interface Effect<T> {
         T happen() throws IOException, InterruptedException;
     }
@@ -52,20 +52,20 @@ final class Program implements HeldLock {
         return name;
     }
 
-    /// @param end ends what would go on by itself
+    /// @param end stops the process's background loop
     void onTrouble(Runnable end) {
         onTrouble = end;
     }
 
-    /// Whether it was not told something that it had asked for.
+    /// Checks whether a store request of this process has gone unanswered.
     boolean blind() {
         return blind;
     }
 
-    /// Whether it goes on although another has taken over: the call that was under way when that
-    /// happened nobody can hold up.
+    /// Checks whether the process continues after losing its lock. The one call already in flight
+    /// is allowed.
     ///
-    /// @param what it touches; a backup counts once, with all its objects
+    /// @param what the affected object; all objects of a backup count as one
     boolean late(String what) {
         return overtaken && late.add(what) && late.size() > 1;
     }
@@ -76,24 +76,24 @@ final class Program implements HeldLock {
         }
     }
 
-    /// Does what can be interrupted before and after.
+    /// Performs a side effect, with fault injection before and after it.
     <T> T effect(String what, Effect<T> effect) throws IOException, InterruptedException {
         enter();
         effects++;
         befalls(Mishap.Kind.KILLED_BEFORE, what);
-        befalls(Mishap.Kind.OVERTAKEN, what);
-        befalls(Mishap.Kind.AWAY, what);
+        befalls(Mishap.Kind.LOCK_LOST, what);
+        befalls(Mishap.Kind.STORE_DOWN, what);
         reach();
         var result = effect.happen();
         befalls(Mishap.Kind.KILLED_AFTER, what);
-        if (befalls(Mishap.Kind.ANSWER_LOST, what)) {
+        if (befalls(Mishap.Kind.RESPONSE_LOST, what)) {
             world.pass(NO_ANSWER);
             throw unreachable();
         }
         return result;
     }
 
-    /// Whether this happens to it now.
+    /// Injects the fault if it is planned for the current side effect, and returns whether it was.
     boolean befalls(Mishap.Kind kind, String what) {
         if (mishap.filter(it -> it.kind() == kind && it.effect() == effects).isEmpty()) {
             return false;
@@ -104,40 +104,40 @@ final class Program implements HeldLock {
                 dead = true;
                 throw new Killed();
             }
-            case AWAY -> awayUntil = world.now().plusSeconds(mishap.get().size());
-            case OVERTAKEN -> {
+            case STORE_DOWN -> awayUntil = world.now().plusSeconds(mishap.get().size());
+            case LOCK_LOST -> {
                 overtaken = true;
                 world.takeOver(mishap.get().size());
             }
-            case ANSWER_LOST, ROTTEN, CUT, LATE_LISTING, NO_LISTING -> {}
+            case RESPONSE_LOST, CORRUPTED_WRITE, TRUNCATED_WRITE, STALE_LISTING, LISTING_FAILS -> {}
         }
         return true;
     }
 
-    /// How old the listing of a folder is that it is shown. What looks at backups have found is
-    /// never late, nor is which lineage follows which: nobody could tell.
+    /// Returns the age of the listing to serve. Verification and lineage listings are never stale,
+    /// because that would be undetectable.
     Duration lateness(String folder) {
         if (folder.endsWith("/verifications/") || folder.endsWith("/lineages/")) {
             return Duration.ZERO;
         }
         return mishap.filter(
-                        it -> it.kind() == Mishap.Kind.LATE_LISTING && effects + 1 >= it.effect())
+                        it -> it.kind() == Mishap.Kind.STALE_LISTING && effects + 1 >= it.effect())
                 .map(it -> Duration.ofMinutes(it.size()))
                 .orElse(Duration.ZERO);
     }
 
-    /// Asks the store what there is: a store that is busy, or whose rules somebody changes, may
-    /// answer all else.
+    /// Simulates a listing request. Throttling or a policy change can fail listings while other
+    /// requests work.
     void reachListing() {
         reach();
-        if (mishap.filter(it -> it.kind() == Mishap.Kind.NO_LISTING && listings < it.size())
+        if (mishap.filter(it -> it.kind() == Mishap.Kind.LISTING_FAILS && listings < it.size())
                 .isPresent()) {
             listings++;
             throw noAnswer();
         }
     }
 
-    /// Asks the store for something. Only the program's own thread lets time pass.
+    /// Simulates a store request. Only the process's own thread advances time.
     void reach() {
         if (world.here()) {
             enter();
@@ -163,8 +163,8 @@ final class Program implements HeldLock {
         return new OperatorException(
                 Failure.STORE_UNREACHABLE,
                 dev.quorate.ErrorCode.STORE_UNREACHABLE,
-                "the store does not answer",
-                "It is not known what became of it.",
+                "the backup store does not respond",
+                "The result of the request is unknown.",
                 "run the same command again");
     }
 
@@ -175,7 +175,7 @@ final class Program implements HeldLock {
 
     @Override
     public void check() {
-        if (overtaken && !world.flaws().heedsNoHold()) {
+        if (overtaken && !world.flaws().ignoresLostLock()) {
             onTrouble.run();
             throw LockManager.overtaken();
         }

@@ -29,8 +29,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 
-/// Brings a moment of a cluster back as a new one, which clients use from then on. A restore that
-/// was interrupted is asked for again.
+/// Restores a point in time as a new cluster, which clients then use. An interrupted restore is
+/// rerun with the same target.
 final class Restoring {
     private static final EtcdVersion VERSION = EtcdVersion.parse(World.VERSION);
 
@@ -61,7 +61,7 @@ final class Restoring {
         clusters.prepare(spec, Restorer.origin(plan), Optional.of(site.cluster().state().pki()))
                 .close();
         var home = ground.home().cluster(name).orElseThrow();
-        if (world.flaws().reusesTheToken()) {
+        if (world.flaws().reusesClusterToken()) {
             home.write(withTokenOf(site.cluster().record(), home.record()));
         }
         var machine =
@@ -91,7 +91,7 @@ final class Restoring {
         world.sites().add(Site.of(cluster, machine, world.bucket()));
     }
 
-    /// Nobody who finds a cluster waits until it is proven.
+    /// Writes to the restored cluster, because clients do not wait for its verification.
     private void use(SmallEtcd store) {
         world.write(store);
         world.write(store);
@@ -112,7 +112,7 @@ final class Restoring {
                 Math.max(range.first(), range.last() - size), Optional.of(range.lineage()));
     }
 
-    /// What an interrupted run has decided stays so.
+    /// Plans the restore, reusing the checkpoint of an interrupted run.
     private RestorePlan plan(RestorePointResolver chooser, RestoreTarget target, String name)
             throws IOException, InterruptedException {
         var home = ground.home().cluster(name);

@@ -19,10 +19,10 @@ import java.util.HexFormat;
 import java.util.Optional;
 import java.util.Set;
 
-/// What no run may ever show, checked against what lies in the store and what the clusters had, and
-/// not against what the manager believes.
+/// Checks the safety invariants against the store's actual contents and the clusters' real
+/// histories, not the manager's view of them.
 final class Rules {
-    /// Objects that say how things stand now, and are replaced.
+    /// The mutable objects, which may be overwritten.
     private static final Set<String> REPLACED = Set.of("cluster.json", "hold.json", "escrow.age");
 
     private final World world;
@@ -40,25 +40,26 @@ final class Rules {
                 .findFirst();
     }
 
-    /// A member is about to begin its first life on data that was placed.
+    /// Checks a member that is about to start for the first time.
     void starting(Life life) {
         if (!clusterIds.add(life.clusterId())) {
             throw new Violation(
-                    "7",
-                    "a restored cluster has the id %016x of another".formatted(life.clusterId()));
+                    "unique-cluster-id",
+                    "a restored cluster reuses the cluster ID %016x".formatted(life.clusterId()));
         }
     }
 
-    /// The manager has put an object.
+    /// Checks an object that the manager has written.
     ///
-    /// @param was what had been there
+    /// @param was the previous object under this key
     void put(Program program, ObjectKey key, Optional<Bucket.Item> was) {
         holds(program, key, "puts");
         var name = key.text().substring(key.text().lastIndexOf('/') + 1);
         var now = world.bucket().find(key).orElseThrow();
         if (was.filter(item -> !REPLACED.contains(name) && !damaged(key, item)).isPresent()
                 && !Arrays.equals(was.get().bytes(), now.bytes())) {
-            throw new Violation("I-B7", "%s is overwritten with other bytes".formatted(key));
+            throw new Violation(
+                    "immutable-objects", "%s is overwritten with different content".formatted(key));
         }
         owner(key)
                 .ifPresent(site -> {
@@ -72,7 +73,8 @@ final class Rules {
                 });
     }
 
-    /// The name of a segment tells the digest of its object, and that of a gap all but the reason.
+    /// Checks whether an object may be rewritten as a repair. A segment's name contains its digest,
+    /// and a gap's name contains everything but the reason.
     private static boolean damaged(ObjectKey key, Bucket.Item item) {
         if (key.text().contains("/gaps/")) {
             return true;
@@ -86,22 +88,20 @@ final class Rules {
         var ofBackup = parts.length == 5 && !parts[3].equals("drills");
         if (program.late(ofBackup ? parts[2] + parts[3] : key.text())) {
             throw new Violation(
-                    "I-Q4",
-                    "another has taken over, and %s %s %s".formatted(program.name(), does, key));
+                    "single-lock-holder",
+                    "%s %s %s after losing its lock".formatted(program.name(), does, key));
         }
     }
 
-    /// A backup counts from now on.
+    /// Checks a backup whose manifest was just published.
     private void published(Site site, Backup backup) {
         var data = world.bucket().find(site.ledger().data(backup));
         var stored = backup.manifest().stored().sha256();
         if (data.filter(item -> sha256(item.bytes()).equals(stored)).isEmpty()) {
             throw new Violation(
-                    "8",
-                    "backup %s counts, and the store %s"
-                            .formatted(
-                                    backup.id(),
-                                    data.isPresent() ? "has other bytes" : "has no data of it"));
+                    "published-backup-intact",
+                    "backup %s is published, but its data is %s"
+                            .formatted(backup.id(), data.isPresent() ? "corrupt" : "missing"));
         }
     }
 
@@ -113,15 +113,14 @@ final class Rules {
         }
     }
 
-    /// In the end all that is missing has a name.
+    /// Checks that every gap is recorded at the end of a run.
     void namesAllHoles(Site site) {
         for (var range : site.ledger().window().ranges()) {
             followsNoHole(site, range.lineage(), Long.MAX_VALUE);
         }
     }
 
-    /// What is missing before a segment has a name when the segment is there, unless others took
-    /// it.
+    /// Checks that gaps before a segment are recorded, unless the lineage was damaged from outside.
     private void followsNoHole(Site site, LineageId lineage, long first) {
         if (spoilt.contains(lineage)) {
             return;
@@ -132,57 +131,59 @@ final class Rules {
                     && hole.reasons().isEmpty()
                     && site.ledger().archivedBefore(hole)) {
                 throw new Violation(
-                        "10",
-                        "revisions %d to %d are missing, and nothing in the store says so"
+                        "gaps-recorded",
+                        "revisions %d to %d are missing without a gap record"
                                 .formatted(hole.first(), hole.last()));
             }
         }
     }
 
-    /// The manager is about to delete an object.
+    /// Checks an object that the manager is about to delete.
     void deleting(Program program, ObjectKey key) {
         holds(program, key, "deletes");
         if (program.blind()) {
             throw new Violation(
-                    "I-O4",
-                    "%s was not told all that it asked for, and deletes %s"
-                            .formatted(program.name(), key));
+                    "no-delete-after-failed-read",
+                    "%s deletes %s after a failed store request".formatted(program.name(), key));
         }
         var site = owner(key);
         if (site.isEmpty()) {
-            throw new Violation("9", key + " is nobody's to delete");
+            throw new Violation(
+                    "safe-pruning", key + " is deleted but belongs to no managed cluster");
         }
         var ledger = site.get().ledger();
         ledger.backup(key)
                 .ifPresent(backup -> {
                     if (!backup.signing().by(site.get().key().verifyingKey())) {
                         throw new Violation(
-                                "9", "%s is of another signer, and deleted".formatted(key));
+                                "safe-pruning",
+                                "%s is deleted but was signed by another key".formatted(key));
                     }
                     if (!key.text().endsWith("hold.json")
                             && ledger.newest(backup.lineage()).equals(Optional.of(backup))) {
                         throw new Violation(
-                                "9",
+                                "safe-pruning",
                                 "the newest verified backup %s is deleted".formatted(backup.id()));
                     }
                 });
         before = Optional.of(ledger.window());
     }
 
-    /// An object is gone by the manager's hand.
+    /// Checks that a deletion did not shrink the recovery window.
     void deleted(ObjectKey key) {
         var site = owner(key).orElseThrow();
         for (var lost : before.orElseThrow().lostIn(site.ledger().window(), "")) {
             if (needed(site, lost)) {
                 throw new Violation(
-                        "9",
-                        "revisions %d to %d of %s lie in the window, and go with %s"
+                        "safe-pruning",
+                        "revisions %d to %d of %s are in the recovery window and were lost by deleting %s"
                                 .formatted(lost.first(), lost.last(), lost.lineage(), key));
             }
         }
     }
 
-    /// Whether the cluster was at one of these revisions at some moment of the window.
+    /// Checks whether the cluster was at one of these revisions at some time in the recovery
+    /// window.
     private boolean needed(Site site, Hole lost) {
         var newest =
                 site.ledger().verified().stream()
@@ -203,7 +204,7 @@ final class Rules {
                 .isPresent();
     }
 
-    /// Whether a backup was taken of a history.
+    /// Checks whether a backup was taken from this history.
     static boolean same(Backup backup, SmallEtcd history) {
         var manifest = backup.manifest();
         return history.hash(manifest.revision(), manifest.compactRevision())
@@ -214,7 +215,7 @@ final class Rules {
         return revision < history.revision() ? history.writtenAt(revision + 1) : Instant.MAX;
     }
 
-    /// Something else than the manager has changed or deleted an object.
+    /// Records that an object was changed or deleted outside the manager.
     void spoilt(ObjectKey key) {
         var parts = key.text().split("/", -1);
         if (parts.length > 3) {
@@ -222,7 +223,7 @@ final class Rules {
         }
     }
 
-    /// Whether anything of a lineage was ever harmed.
+    /// Checks whether any object of a lineage was ever damaged.
     boolean spoilt(LineageId lineage) {
         return spoilt.contains(lineage);
     }

@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/// What happens in a run, drawn from its seed.
+/// The retention policy and steps of a run, generated from its seed.
 record Scenario(long seed, RetentionPolicy policy, List<Step> steps) {
     private static final int STEPS_LEAST = 10;
     private static final int STEPS_MORE = 16;
     private static final int EFFECTS = 5;
 
-    /// How often each is drawn.
+    /// The actions, repeated according to their weight.
     private static final List<Deed> DEEDS =
             List.of(
                     Deed.WRITE,
@@ -24,11 +24,11 @@ record Scenario(long seed, RetentionPolicy policy, List<Step> steps) {
                     Deed.WRITE,
                     Deed.WRITE,
                     Deed.COMPACT,
-                    Deed.SET_BACK,
-                    Deed.ROT,
-                    Deed.VANISH,
-                    Deed.PLANT,
-                    Deed.FORGET,
+                    Deed.ROLLBACK,
+                    Deed.CORRUPT_OBJECT,
+                    Deed.DELETE_OBJECT,
+                    Deed.FORGE_BACKUP,
+                    Deed.LOSE_LOCAL_STATE,
                     Deed.BACKUP,
                     Deed.BACKUP,
                     Deed.BACKUP,
@@ -55,12 +55,13 @@ record Scenario(long seed, RetentionPolicy policy, List<Step> steps) {
                         Duration.ofHours(1 + random.nextInt(30)),
                         random.nextInt(3),
                         random.nextInt(2));
-        // What was harmed excuses what is missing: in every other run there is no excuse.
+        // Damage excuses missing data, so half of the runs have none.
         var deeds =
                 random.nextBoolean()
                         ? DEEDS
                         : DEEDS.stream()
-                                .filter(deed -> deed != Deed.ROT && deed != Deed.VANISH)
+                                .filter(deed ->
+                                        deed != Deed.CORRUPT_OBJECT && deed != Deed.DELETE_OBJECT)
                                 .toList();
         var steps = new ArrayList<Step>();
         for (var left = STEPS_LEAST + random.nextInt(STEPS_MORE); left > 0; left--) {
@@ -77,12 +78,12 @@ record Scenario(long seed, RetentionPolicy policy, List<Step> steps) {
         return new Scenario(seed, policy, steps);
     }
 
-    /// Only who deletes has to reckon with a listing that is late.
+    /// Picks a fault. Stale listings apply only to pruning.
     private static Mishap mishap(SplittableRandom random, Deed deed) {
         var kinds = Mishap.Kind.values();
         var kind = kinds[random.nextInt(kinds.length)];
         return new Mishap(
-                kind == Mishap.Kind.LATE_LISTING && deed != Deed.PRUNE
+                kind == Mishap.Kind.STALE_LISTING && deed != Deed.PRUNE
                         ? Mishap.Kind.KILLED_AFTER
                         : kind,
                 1 + random.nextInt(EFFECTS),

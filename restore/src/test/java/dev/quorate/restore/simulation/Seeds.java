@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Optional;
 
-/// Plays seeds, one after another.
+/// Runs seeds sequentially.
 final class Seeds implements AutoCloseable {
     private static final Path MEMORY = Path.of("/dev/shm");
 
@@ -18,7 +18,7 @@ final class Seeds implements AutoCloseable {
     private final Signatures signatures = new Signatures();
 
     Seeds() throws IOException {
-        // Nothing here has to survive a power cut, and in memory that costs nothing.
+        // Durability is not needed here, and fsync is free on tmpfs.
         directory =
                 Files.isWritable(MEMORY)
                         ? Files.createTempDirectory(MEMORY, "quorate-simulation")
@@ -27,7 +27,7 @@ final class Seeds implements AutoCloseable {
         Ground.prepare(template);
     }
 
-    /// @return what is violated; empty when nothing is
+    /// Runs a scenario and returns its violation, if any.
     Optional<Violation> play(Scenario scenario, Flaws flaws)
             throws IOException, InterruptedException {
         try (var run = new Simulation(scenario, flaws, template, false)) {
@@ -38,15 +38,15 @@ final class Seeds implements AutoCloseable {
         }
     }
 
-    /// What happens in a run, line by line; a violation with as few steps and mishaps as still show
-    /// it.
+    /// Returns the trace of a run. A failing run is first shrunk to a minimal set of steps and
+    /// faults.
     String story(Scenario scenario, Flaws flaws) throws IOException, InterruptedException {
         var violation = play(scenario, flaws);
         if (violation.isEmpty()) {
             return told(scenario, flaws);
         }
         var shrunk = shrunk(scenario, flaws, violation.get());
-        return "seed %d: %s%n  replay it: src/test/simulate --stores --seed %d%n  %d of its %d steps are enough%n%s"
+        return "seed %d: %s%n  replay: src/test/simulate --stores --seed %d%n  minimal steps: %d of %d%n%s"
                 .formatted(
                         scenario.seed(),
                         violation.get().getMessage(),

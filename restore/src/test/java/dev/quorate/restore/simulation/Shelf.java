@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/// What a restore works with: all that is kept of a cluster, as it was read once.
+/// The inputs of a restore: a cluster's backups and archive, with their catalogs read once.
 record Shelf(
         BackupRepository backups,
         ChangeLog log,
@@ -32,7 +32,7 @@ record Shelf(
                 ScratchDirectory.at(site.cluster().state().scratch()));
     }
 
-    /// One that is not asked for deleted keys.
+    /// Returns a resolver that does not support searching for deleted keys.
     RestorePointResolver chooser() {
         return new RestorePointResolver(
                 holdings,

@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/// Some of the objects of a bucket, for one who reads them without any trouble.
+/// A read-only, fault-free view of some objects in a bucket.
 record Shown(Bucket bucket, Predicate<String> which) implements BackupStore {
     @Override
     public InputStream open(ObjectKey key, long offset) throws NoSuchFileException {
@@ -43,17 +43,17 @@ record Shown(Bucket bucket, Predicate<String> which) implements BackupStore {
 
     @Override
     public PutResult put(ObjectKey key, ObjectSource source, PutCondition condition) {
-        throw new UnsupportedOperationException("it is only shown");
+        throw new UnsupportedOperationException("read-only view");
     }
 
     @Override
     public void delete(ObjectKey key) {
-        throw new UnsupportedOperationException("it is only shown");
+        throw new UnsupportedOperationException("read-only view");
     }
 
     @Override
     public StoreCapabilities capabilities() {
-        throw new UnsupportedOperationException("it is only shown");
+        throw new UnsupportedOperationException("read-only view");
     }
 
     @Override

@@ -18,19 +18,20 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Signatures that nobody tries to forge. A real one costs more than all else that a run does, so
-/// each key signs its own name, once; what it signs is told by a digest of that and the content.
+/// A fast, insecure replacement for Ed25519, which would otherwise dominate the run time. Each key
+/// makes one real signature as its identity. Later signatures are a digest of that identity and the
+/// content.
 final class Signatures extends Provider implements AutoCloseable {
     private static final long serialVersionUID = 1;
     private static final String ALGORITHM = "Ed25519";
     private static final Provider REAL = Security.getProvider("SunEC");
     private static final byte[] NAME = {1};
 
-    /// The real signatures of their names, by private key, and by public key once it was checked.
+    /// The identity signatures, by private key and, once verified, by public key.
     private final transient Map<Object, byte[]> names = new ConcurrentHashMap<>();
 
     Signatures() {
-        super("signatures of a simulation", "1", "Ed25519 in name only");
+        super("simulated signatures", "1", "insecure Ed25519 stub");
         putService(
                 new Service(
                         this, "Signature", ALGORITHM, Spi.class.getName(), List.of(), Map.of()) {
@@ -111,7 +112,7 @@ final class Signatures extends Provider implements AutoCloseable {
             return Arrays.equals(digest(name), signature);
         }
 
-        /// Whose private half has signed its name. One that has signed nothing has none.
+        /// Finds the identity signature for a public key. A key that has signed nothing has none.
         private byte[] nameOf(PublicKey publicKey) {
             return names.entrySet().stream()
                     .filter(entry -> entry.getKey() instanceof PrivateKey)

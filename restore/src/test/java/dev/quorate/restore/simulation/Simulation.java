@@ -13,8 +13,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// One run: a cluster that clients write to, a store in which things go wrong, and a manager whose
-/// every process may be ended. Then all is mended, and whatever is promised has to come back.
+/// One simulation run, with a cluster that clients write to, a faulty store, and manager processes
+/// that can crash. After the faults end, the whole recovery window must be restorable.
 final class Simulation implements AutoCloseable {
     private static final List<Deed> SUCCESSORS = List.of(Deed.BACKUP, Deed.PRUNE, Deed.ARCHIVE);
 
@@ -27,10 +27,10 @@ final class Simulation implements AutoCloseable {
     private final Manager manager;
     private int programs;
 
-    /// @param template a home that [Ground#prepare] has made
-    Simulation(Scenario scenario, Flaws flaws, Path template, boolean telling) throws IOException {
+    /// @param template a state directory created by [Ground#prepare]
+    Simulation(Scenario scenario, Flaws flaws, Path template, boolean tracing) throws IOException {
         this.scenario = scenario;
-        this.world = new World(scenario, flaws, telling);
+        this.world = new World(scenario, flaws, tracing);
         this.ground = Ground.copy(template, world);
         this.restoring = new Restoring(world, ground, scenario.seed());
         this.manager = new Manager(world, restoring);
@@ -45,7 +45,7 @@ final class Simulation implements AutoCloseable {
         return world;
     }
 
-    /// The cluster as a creation leaves it.
+    /// Sets up the state that `cluster create` would leave.
     private void found() throws IOException {
         var spec = Ground.specification(Ground.CLUSTER);
         var machine = new Machine(world, spec.hosts().getFirst());
@@ -68,9 +68,9 @@ final class Simulation implements AutoCloseable {
         world.sites().add(Site.of(cluster, machine, world.bucket()));
     }
 
-    /// Plays it to its end.
+    /// Runs all steps and then the recovery phase.
     ///
-    /// @return what became of it, in a line
+    /// @return a one-line summary
     String run() throws IOException, InterruptedException {
         for (var step : scenario.steps()) {
             world.tell("%s", step.told());
@@ -93,24 +93,24 @@ final class Simulation implements AutoCloseable {
         switch (deed) {
             case WRITE -> {
                 write(store, size);
-                // Most who use etcd have it compacted all the time.
+                // Most etcd deployments compact continuously.
                 if (size % 2 == 1) {
                     store.compact(Math.max(1, store.revision() - HISTORY));
                 }
             }
             case COMPACT -> store.compact(Math.max(1, store.revision() - size));
-            case SET_BACK -> setBack(store, size);
-            case ROT, VANISH -> new Harm(world).happens(deed, size);
-            case PLANT -> new Stranger(world, ground).plants(store, size);
-            case FORGET -> ground.forget(world.site());
-            case ROT_AT_HOME -> Ground.rot(world.site(), size);
+            case ROLLBACK -> setBack(store, size);
+            case CORRUPT_OBJECT, DELETE_OBJECT -> new Harm(world).happens(deed, size);
+            case FORGE_BACKUP -> new Stranger(world, ground).plants(store, size);
+            case LOSE_LOCAL_STATE -> ground.forget(world.site());
+            case CORRUPT_SPOOL -> Ground.rot(world.site(), size);
             case BACKUP, ARCHIVE, VERIFY, PRUNE, RESTORE ->
-                    throw new IllegalArgumentException(deed + " is the manager's");
+                    throw new IllegalArgumentException(deed + " is a manager action");
         }
     }
 
-    /// A daemon archives all the time, and had everything before. What the manager does next is the
-    /// first to meet the other history.
+    /// Rolls the cluster back. Archives first, as a daemon would have, so that the next manager
+    /// action is the first to see the diverged history.
     private void setBack(SmallEtcd store, int revisions) {
         var _ = attempt(Deed.ARCHIVE, 1, Optional.empty());
         var to = Math.max(Math.max(1, store.compactRevision()), store.revision() - revisions);
@@ -124,9 +124,9 @@ final class Simulation implements AutoCloseable {
         }
     }
 
-    /// A new process of the manager does something, as far as it gets.
+    /// Runs an action in a new manager process.
     ///
-    /// @return why it did not get to the end; empty when it did
+    /// @return the error; empty if the process succeeded or was killed
     Optional<OperatorException> attempt(Deed deed, int size, Optional<Step.Mishap> mishap) {
         var program = new Program(world, "%s-%d".formatted(deed, ++programs), mishap);
         world.begins(program);

@@ -5,7 +5,7 @@ import dev.quorate.manager.control.Cluster;
 
 import java.io.IOException;
 
-/// A cluster of the manager's home, with its machine and what the store truly holds of it.
+/// A managed cluster with its machine, signing key and actual store contents.
 record Site(Cluster cluster, Machine machine, SigningKey key, Ledger ledger) {
     static Site of(Cluster cluster, Machine machine, Bucket bucket) throws IOException {
         var key = cluster.pki().signer();

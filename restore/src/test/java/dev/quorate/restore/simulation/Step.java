@@ -2,30 +2,30 @@ package dev.quorate.restore.simulation;
 
 import java.util.Optional;
 
-/// One thing that happens in a run.
+/// One step of a run.
 ///
-/// @param size how much of it, or which, as the deed understands it
-/// @param hours that pass before
-/// @param mishap what befalls the manager in it
+/// @param size an amount or selector, depending on the action
+/// @param hours the time that passes before the step
+/// @param mishap the fault injected into the manager
 record Step(Deed deed, int size, int hours, Optional<Mishap> mishap) {
-    /// What is done, by clients, by others, and from [#BACKUP] on by the manager.
+    /// The actions. [#BACKUP] and all later ones are performed by the manager.
     enum Deed {
         /// Clients write revisions.
         WRITE,
-        /// etcd forgets its history but for the last revisions.
+        /// etcd compacts all but the latest revisions.
         COMPACT,
-        /// The disks of the members are set back to an older copy, and clients go on writing.
-        SET_BACK,
-        /// Bytes of an object change in the store.
-        ROT,
-        /// Somebody deletes an object of the store.
-        VANISH,
-        /// Somebody without the key puts a backup into the folder.
-        PLANT,
-        /// The manager's own disk loses what it knows beside certificates and specification.
-        FORGET,
-        /// Bytes of a segment change on the manager's own disk, where it waits for the store.
-        ROT_AT_HOME,
+        /// The members' disks are rolled back to an older copy, and clients keep writing.
+        ROLLBACK,
+        /// An object in the store is corrupted.
+        CORRUPT_OBJECT,
+        /// An object in the store is deleted outside the manager.
+        DELETE_OBJECT,
+        /// A writer without the signing key adds a backup.
+        FORGE_BACKUP,
+        /// The manager loses its local state, except certificates and the spec.
+        LOSE_LOCAL_STATE,
+        /// A segment in the manager's spool is corrupted.
+        CORRUPT_SPOOL,
         BACKUP,
         ARCHIVE,
         VERIFY,
@@ -37,19 +37,21 @@ record Step(Deed deed, int size, int hours, Optional<Mishap> mishap) {
         }
     }
 
-    /// @param effect the how-manieth object that the manager puts or deletes
-    /// @param size how long, or how much
+    /// A fault injected into a manager process.
+    ///
+    /// @param effect the number of the put or delete that it affects
+    /// @param size a duration or count, depending on the kind
     record Mishap(Kind kind, int effect, int size) {
         enum Kind {
             KILLED_BEFORE("is killed before effect %d"),
             KILLED_AFTER("is killed after effect %d"),
-            ANSWER_LOST("gets no answer to effect %d"),
-            AWAY("finds no store from effect %d on"),
-            ROTTEN("has effect %d stored with other bytes"),
-            CUT("has effect %d stored in part"),
-            OVERTAKEN("hangs at effect %d, and another takes over"),
-            LATE_LISTING("is shown what was there before, from effect %d on"),
-            NO_LISTING("finds objects and gets no listings at first");
+            RESPONSE_LOST("loses the response to effect %d"),
+            STORE_DOWN("cannot reach the store from effect %d on"),
+            CORRUPTED_WRITE("has effect %d stored with corrupt data"),
+            TRUNCATED_WRITE("has effect %d stored truncated"),
+            LOCK_LOST("hangs at effect %d and loses its lock"),
+            STALE_LISTING("gets stale listings from effect %d on"),
+            LISTING_FAILS("has its first listings fail");
 
             private final String told;
 

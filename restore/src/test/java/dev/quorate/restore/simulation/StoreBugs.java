@@ -19,7 +19,7 @@ import java.util.HexFormat;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// Wrong ways to use a store.
+/// Planted bugs in the use of the backup store.
 final class StoreBugs {
     private StoreBugs() {}
 
@@ -29,8 +29,8 @@ final class StoreBugs {
         return written.toByteArray();
     }
 
-    /// It compares what it has stored with its own memory.
-    static BackupStore countsBeforeReadingBack(BackupStore store) {
+    /// Verifies an upload against its own buffer instead of the store.
+    static BackupStore skipsReadBack(BackupStore store) {
         return new StoreAround(store) {
             private final Map<ObjectKey, byte[]> sent = new HashMap<>();
 
@@ -52,8 +52,8 @@ final class StoreBugs {
         };
     }
 
-    /// The data follows its manifest.
-    static BackupStore publishesTheManifestFirst(BackupStore store) {
+    /// Uploads the data after its manifest.
+    static BackupStore publishesManifestFirst(BackupStore store) {
         return new StoreAround(store) {
             private final Map<ObjectKey, byte[]> later = new HashMap<>();
 
@@ -89,7 +89,7 @@ final class StoreBugs {
         }
     }
 
-    static BackupStore hidesAGap(BackupStore store) {
+    static BackupStore dropsGapRecords(BackupStore store) {
         return new StoreAround(store) {
             @Override
             public PutResult put(ObjectKey key, ObjectSource source, PutCondition condition)
@@ -109,8 +109,8 @@ final class StoreBugs {
         };
     }
 
-    /// No lineage ever follows another.
-    static BackupStore goesOnWhenHistoryWasSetBack(BackupStore store) {
+    /// Hides the lineage records, so that a rollback never starts a new lineage.
+    static BackupStore ignoresRollback(BackupStore store) {
         return new StoreAround(store) {
             @Override
             public Stream<StoredObject> list(String folder) throws IOException {

@@ -21,9 +21,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Whatever happens to the store, to clusters and to the manager, what is promised comes back.
+/// Tests that the recovery window stays restorable under store, cluster and manager faults.
 class StoreSimulationTest {
-    /// What CI plays: by then each bug has to be found.
+    /// The seeds of the default tier. They must detect every planted bug.
     private static final int SEEDS = 50;
 
     private static final int SEEDS_FULL = 1_000;
@@ -41,13 +41,13 @@ class StoreSimulationTest {
     }
 
     @Test
-    void keepsWhatIsPromised() throws Exception {
+    void preservesInvariants() throws Exception {
         expectKept(1, Integer.getInteger("simulation.stores.seeds", SEEDS));
     }
 
     @Tag("full")
     @Test
-    void keepsWhatIsPromisedHoweverOften() throws Exception {
+    void preservesInvariantsOnManySeeds() throws Exception {
         expectKept(SEEDS + 1, SEEDS_FULL);
     }
 
@@ -73,9 +73,9 @@ class StoreSimulationTest {
         }
     }
 
-    /// The simulation is proven by bugs: each that is planted has to be found.
+    /// Tests the simulation itself.
     @Test
-    void findsEveryBugThatIsPlanted() throws Exception {
+    void detectsEveryPlantedBug() throws Exception {
         var table = new StringBuilder("%-40s %5s  found by%n".formatted("planted bug", "seed"));
         var missed = new ArrayList<PlantedBug>();
         for (var bug : PlantedBug.values()) {
@@ -94,17 +94,16 @@ class StoreSimulationTest {
         assertThat(missed).isEmpty();
     }
 
-    /// There are snapshots, and no change after them was archived: so nothing but the snapshots
-    /// tells that the cluster has another history now, whether it has come less far than they or
-    /// farther.
+    /// No change after the snapshots was archived, so only the snapshots reveal the rollback. The
+    /// new history may be behind or ahead of them.
     @ParameterizedTest
     @ValueSource(ints = {8, 9})
-    void anArchiveThatBeginsNoticesThatHistoryWasSetBack(int revisions) throws Exception {
+    void newArchiveDetectsRollback(int revisions) throws Exception {
         var steps =
                 List.of(
                         step(Deed.WRITE, 20),
                         step(Deed.BACKUP, 1),
-                        step(Deed.SET_BACK, revisions),
+                        step(Deed.ROLLBACK, revisions),
                         step(Deed.ARCHIVE, 1),
                         step(Deed.WRITE, 20),
                         step(Deed.ARCHIVE, 1));
@@ -112,24 +111,24 @@ class StoreSimulationTest {
         assertThat(play(steps)).isEmpty();
     }
 
-    /// What is archived of the old history does not go on from a snapshot of the new one.
+    /// The old history's archive must not be applied to a snapshot of the new history.
     @Test
-    void aSnapshotThatIsTheFirstAfterASetBackIsNoPartOfTheOldHistory() throws Exception {
+    void firstSnapshotAfterRollbackStartsNewLineage() throws Exception {
         var steps =
                 List.of(
                         step(Deed.WRITE, 20),
                         step(Deed.ARCHIVE, 1),
                         step(Deed.WRITE, 20),
-                        step(Deed.SET_BACK, 15),
+                        step(Deed.ROLLBACK, 15),
                         step(Deed.WRITE, 4),
                         step(Deed.BACKUP, 1));
 
         assertThat(play(steps)).isEmpty();
     }
 
-    /// The archive goes on from a snapshot that was taken after the cluster had been compacted.
+    /// The archive resumes from a snapshot taken after a compaction.
     @Test
-    void aSnapshotDoesNotHideWhatIsMissingBeforeIt() throws Exception {
+    void recordsGapBeforeNewBaseSnapshot() throws Exception {
         var steps =
                 List.of(
                         step(Deed.WRITE, 20),
@@ -144,11 +143,11 @@ class StoreSimulationTest {
         assertThat(play(steps)).isEmpty();
     }
 
-    /// The first revision that is not archived is the one at which history was compacted. In these
-    /// histories it puts one key and deletes another.
+    /// The first unarchived revision is the compaction revision. With these seeds it puts one key
+    /// and deletes another.
     @ParameterizedTest
     @ValueSource(longs = {110, 113})
-    void aDeletionThatWentWithACompactionIsNotMissed(long seed) throws Exception {
+    void detectsDeletionDroppedByCompaction(long seed) throws Exception {
         var steps =
                 List.of(
                         step(Deed.ARCHIVE, 1),
@@ -162,27 +161,28 @@ class StoreSimulationTest {
         assertThat(play(seed, steps)).isEmpty();
     }
 
-    /// The cluster still has what is lost when the archiver is started, and not later.
+    /// The cluster still has the lost revisions when the archiver starts, but not later.
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
-    void aSegmentThatRotsBeforeItIsStoredLeavesNoHole(int segment) throws Exception {
-        var away = new Mishap(Mishap.Kind.AWAY, 2, 20);
+    void corruptSpooledSegmentLeavesNoGap(int segment) throws Exception {
+        var away = new Mishap(Mishap.Kind.STORE_DOWN, 2, 20);
         var steps =
                 List.of(
                         step(Deed.WRITE, 20),
                         step(Deed.ARCHIVE, 1),
                         step(Deed.WRITE, 40),
                         new Step(Deed.ARCHIVE, 1, 1, Optional.of(away)),
-                        step(Deed.ROT_AT_HOME, segment),
+                        step(Deed.CORRUPT_SPOOL, segment),
                         step(Deed.ARCHIVE, 1),
                         step(Deed.COMPACT, 1));
 
         assertThat(play(steps)).isEmpty();
     }
 
-    /// Its member was started last, and clients use it before the restore is asked for again.
+    /// The crash follows the member's start, and clients use the cluster before the restore is
+    /// rerun.
     @Test
-    void aRestoreThatWasInterruptedBeforeItsProofIsFinished() throws Exception {
+    void resumesRestoreInterruptedBeforeVerification() throws Exception {
         var killed = new Mishap(Mishap.Kind.KILLED_AFTER, 3, 1);
         var steps =
                 List.of(
@@ -194,8 +194,8 @@ class StoreSimulationTest {
     }
 
     @Test
-    void aBackupThatHangsWhileItClaimsItsFolderDoesNotGoOn() throws Exception {
-        var hangs = new Mishap(Mishap.Kind.OVERTAKEN, 1, 1);
+    void backupStopsAfterLosingLockWhileClaimingItsFolder() throws Exception {
+        var hangs = new Mishap(Mishap.Kind.LOCK_LOST, 1, 1);
 
         assertThat(play(List.of(new Step(Deed.BACKUP, 1, 1, Optional.of(hangs))))).isEmpty();
     }

@@ -16,11 +16,11 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.Optional;
 
-/// Somebody who can write to the store and does not have the cluster's key.
+/// A writer with access to the store but without the cluster's signing key.
 record Stranger(World world, Ground ground) {
     private static final SigningKey KEY = SigningKey.create();
 
-    /// Puts a backup there that seems to be newer than all others.
+    /// Publishes a backup that appears newer than all others.
     void plants(SmallEtcd like, int ahead) throws IOException, InterruptedException {
         var site = world.site();
         var life = site.machine().serving().orElseThrow();
@@ -29,7 +29,7 @@ record Stranger(World world, Ground ground) {
             world.write(other);
         }
         var file = Files.write(ground.home().root().resolve("planted"), other.snapshot());
-        var program = new Program(world, "a stranger", Optional.empty());
+        var program = new Program(world, "untrusted writer", Optional.empty());
         try {
             var _ =
                     BackupRepository.open(new Access(world, program), site.name())

@@ -20,14 +20,14 @@ import java.util.Map;
 import java.util.Random;
 import java.util.function.IntConsumer;
 
-/// Everything outside the manager's code: the store, clusters with all their histories, and time.
+/// The simulated environment: the store, the clusters with all their histories, and time.
 final class World implements Clock {
     static final Instant DAWN = Instant.parse("2026-03-02T00:00:00Z");
     static final String VERSION = "3.6.16";
 
     private final RetentionPolicy policy;
     private final Flaws flaws;
-    private final boolean telling;
+    private final boolean tracing;
     private final Random random;
     private final Thread thread = Thread.currentThread();
     private final Bucket bucket = new Bucket();
@@ -41,11 +41,11 @@ final class World implements Clock {
     private int writes;
     private IntConsumer successor = _ -> {};
 
-    World(Scenario scenario, Flaws flaws, boolean telling) {
+    World(Scenario scenario, Flaws flaws, boolean tracing) {
         this.random = new Random(scenario.seed());
         this.policy = scenario.policy();
         this.flaws = flaws;
-        this.telling = telling;
+        this.tracing = tracing;
     }
 
     RetentionPolicy policy() {
@@ -64,7 +64,7 @@ final class World implements Clock {
         return rules;
     }
 
-    /// The cluster that clients use now.
+    /// Returns the cluster that clients currently use.
     Site site() {
         return sites.getLast();
     }
@@ -73,7 +73,7 @@ final class World implements Clock {
         return sites;
     }
 
-    /// Every history that a cluster has ever had.
+    /// Returns every history that any cluster has had.
     List<SmallEtcd> histories() {
         return histories;
     }
@@ -91,7 +91,7 @@ final class World implements Clock {
         return history;
     }
 
-    /// A client writes something that nobody has written before.
+    /// Writes a unique value as a client.
     void write(SmallEtcd store) {
         pass(Duration.ofMinutes(1));
         store.write(now, "value " + writes++);
@@ -122,10 +122,10 @@ final class World implements Clock {
         pass(duration);
     }
 
-    // ---- programs
+    // ---- processes
 
-    /// Whether the one who asks runs on the manager's own thread: several objects are read at once,
-    /// and no order among them may matter.
+    /// Checks whether the caller is on the manager's main thread. Objects are read in parallel, and
+    /// their order must not affect the run.
     boolean here() {
         return Thread.currentThread().equals(thread);
     }
@@ -138,12 +138,12 @@ final class World implements Clock {
         programs.pop();
     }
 
-    /// The one whose turn it is.
+    /// Returns the running process.
     Program program() {
         return programs.element();
     }
 
-    /// @param next what the program does that takes over from one that hangs
+    /// @param next runs the process that takes over from a hung one
     void onTakeOver(IntConsumer next) {
         successor = next;
     }
@@ -168,7 +168,7 @@ final class World implements Clock {
         rules.deleted(key);
     }
 
-    /// Somebody or something else does it.
+    /// Changes an object outside the manager, or deletes it if `bytes` is null.
     void change(ObjectKey key, byte @Nullable [] bytes) {
         if (bytes == null) {
             bucket.delete(key, now);
@@ -199,11 +199,11 @@ final class World implements Clock {
         return life;
     }
 
-    // ---- the story
+    // ---- trace
 
     @SuppressWarnings("AnnotateFormatMethod")
     void tell(String format, Object... arguments) {
-        if (telling) {
+        if (tracing) {
             told.add(
                     "%8.2f h  ".formatted(Duration.between(DAWN, now).toSeconds() / 3600.0)
                             + format.formatted(arguments));

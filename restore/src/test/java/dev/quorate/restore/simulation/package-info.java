@@ -1,4 +1,5 @@
-/// Backups, archive, retention and restores, run unchanged against a model of stores and members.
+/// Runs the real backup, archive, retention and restore code against a deterministic model of the
+/// store and of etcd. See `docs/simulation.md`.
 @NullMarked
 package dev.quorate.restore.simulation;
 
