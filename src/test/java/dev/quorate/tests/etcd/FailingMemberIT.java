@@ -170,8 +170,8 @@ class FailingMemberIT {
     @Test
     void rejectsServerCertificateFromUnknownCa() throws Exception {
         var own = cluster.tls();
-        var stranger = strangers("another");
-        var distrusting = new ClientTls(stranger.authorities(), own.certificate(), own.key());
+        var foreign = strangers("another");
+        var distrusting = new ClientTls(foreign.authorities(), own.certificate(), own.key());
 
         try (var mistaken = new GrpcEtcd(distrusting)) {
             assertThat(mistaken.probe(member.endpoint(), DEADLINE).problem())
@@ -184,9 +184,9 @@ class FailingMemberIT {
 
     @Test
     void reportsRejectedClientCertificateAsUntrusted() throws Exception {
-        var stranger = strangers("stranger");
+        var foreign = strangers("foreign");
         var unknown =
-                new ClientTls(cluster.tls().authorities(), stranger.certificate(), stranger.key());
+                new ClientTls(cluster.tls().authorities(), foreign.certificate(), foreign.key());
 
         try (var mistaken = new GrpcEtcd(unknown)) {
             assertKind(

@@ -83,7 +83,7 @@ class KeyValuesIT {
         var deadline = Duration.ofSeconds(2);
         try (var cluster = EtcdProcesses.start(EtcdPrograms.of("3.6.16"), directory, 1);
                 var keys = KeyValueClient.of(endpoints(cluster), cluster.tls(), deadline);
-                var nobody =
+                var unreachable =
                         KeyValueClient.of(
                                 List.of(new Endpoint("127.0.0.1", Ports.free())),
                                 cluster.tls(),
@@ -95,7 +95,7 @@ class KeyValuesIT {
                     .isInstanceOfSatisfying(
                             EtcdException.class,
                             e -> assertThat(e.kind()).isEqualTo(EtcdException.Kind.DEADLINE));
-            assertThatThrownBy(() -> nobody.put("a", bytes("two")))
+            assertThatThrownBy(() -> unreachable.put("a", bytes("two")))
                     .isInstanceOfSatisfying(
                             EtcdException.class,
                             e -> assertThat(e.kind()).isEqualTo(EtcdException.Kind.UNREACHABLE))

@@ -142,6 +142,7 @@ class NoLossIT {
     }
 
     @Test
+    @Tag("full")
     void takesNoActionWhileMajorityIsFrozen() throws Exception {
         var ids = ManagedCluster.each(watched.status(), "id");
         var steps = watched.stepsDoneByAnybody("");

@@ -94,9 +94,9 @@ class NumbersIT {
         var first = quorate.begin("daemon", "run", "--listen", address());
         await("ready", () -> get("/readyz").statusCode() == 200);
         var standingBy = quorate.begin("daemon", "run", "--listen", address());
-        var stranger = new InProcess(otherHome);
+        var otherCli = new InProcess(otherHome);
 
-        var refused = stranger.run("daemon", "run", "--listen", address());
+        var refused = otherCli.run("daemon", "run", "--listen", address());
 
         assertThat(refused.exitCode()).isEqualTo(2);
         assertThat(refused.err()).contains("cannot listen on " + address(), "--listen off");

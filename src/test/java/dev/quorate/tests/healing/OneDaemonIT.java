@@ -45,6 +45,7 @@ class OneDaemonIT {
     }
 
     @Test
+    @Tag("full")
     void standbyTakesOverFromHungDaemon() throws Exception {
         var watched = Watched.create(quorate, "follows");
         var first = watched.daemon();

@@ -67,7 +67,7 @@ class TroubleIT {
                 new ArrayList<>(
                         List.of(
                                 EtcdPrograms.of("3.6.16").etcd().toString(),
-                                "--data-dir=" + directory.resolve("stranger"),
+                                "--data-dir=" + directory.resolve("foreign"),
                                 "--listen-client-urls=" + url,
                                 "--advertise-client-urls=" + url,
                                 "--listen-peer-urls=http://127.0.0.1:0"));
@@ -76,7 +76,7 @@ class TroubleIT {
                 ClusterPki.open(watched.cluster().directory().resolve("pki"))
                         .member(victim.path("name").asString())
                         .etcdFlags());
-        var stranger =
+        var foreign =
                 new ProcessBuilder(command)
                         .redirectErrorStream(true)
                         .redirectOutput(directory.resolve("log").toFile())
@@ -89,9 +89,9 @@ class TroubleIT {
             watched.awaitDecision(
                     "the port conflict and the foreign cluster ID",
                     decision -> decision.path("reason").asString().matches(named));
-            assertThat(stranger.isAlive()).isTrue();
+            assertThat(foreign.isAlive()).isTrue();
         } finally {
-            stranger.destroyForcibly();
+            foreign.destroyForcibly();
         }
         watched.awaitWhole();
         assertThat(ManagedCluster.each(watched.status(), "id")).isEqualTo(ids);

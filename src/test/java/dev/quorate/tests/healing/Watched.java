@@ -124,12 +124,12 @@ public record Watched(Quorate quorate, ManagedCluster cluster) {
     /// Waits for three healthy voters, starting members manually if they exceed the daemon's hourly
     /// restart limit.
     public void awaitWholeWithHelp() {
-        var patient = System.nanoTime() + PATIENCE.toNanos();
+        var manualRestartAt = System.nanoTime() + PATIENCE.toNanos();
         Awaitility.await("three healthy voters, with manual restarts")
                 .atMost(DEADLINE)
                 .until(() -> {
                     var code = decision().path("code").asString("");
-                    if (code.equals("CRASH_LOOP") || System.nanoTime() > patient) {
+                    if (code.equals("CRASH_LOOP") || System.nanoTime() > manualRestartAt) {
                         startAll();
                     }
                     return status().path("quorum").path("healthy").asInt() == 3;

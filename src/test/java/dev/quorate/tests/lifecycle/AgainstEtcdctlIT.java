@@ -56,8 +56,8 @@ class AgainstEtcdctlIT {
         quorate.typed("cluster", "create", "same", "--local", "3", "--etcd-version", version);
         var cluster = quorate.cluster("same", version);
 
-        assertThat(shell("etcdctl put shell works")).containsExactly("OK");
-        assertThat(shell("etcdctl alarm list")).isEmpty();
+        // Without alarms, the second command prints nothing.
+        assertThat(shell("etcdctl put shell works; etcdctl alarm list")).containsExactly("OK");
         var said = settled(cluster);
 
         assertThat(fromStatus(said.status())).isEqualTo(fromEtcdctl(said.etcdctl()));
@@ -71,9 +71,9 @@ class AgainstEtcdctlIT {
         quorate.typed("cluster", "destroy", "same", "--confirm", "same");
         assertThat(quorate.memberProcesses()).isEmpty();
         Leftovers.expectNone(cluster, List.of());
-        var asides =
+        var quarantined =
                 quorate.done("member", "quarantine", "list", "-c", "same", "-o", "json").json();
-        assertThat(asides.path("items").size()).isEqualTo(3);
+        assertThat(quarantined.path("items").size()).isEqualTo(3);
     }
 
     /// Removes the RPO, which changes with every call.

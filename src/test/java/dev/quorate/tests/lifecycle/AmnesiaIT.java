@@ -67,6 +67,7 @@ class AmnesiaIT {
         }
     }
 
+    @Tag("full")
     @Test
     void wipedMemberDoesNotVoteForLaggingMember() throws Exception {
         var cluster = quorate.create("lagging", 3, "3.6.16");

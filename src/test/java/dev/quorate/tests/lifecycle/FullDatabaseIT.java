@@ -7,6 +7,7 @@ import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
 
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,14 +24,22 @@ class FullDatabaseIT {
     /// Enough to exceed the smallest quota that a spec allows.
     private static final int VALUES_MAX = 20;
 
-    @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
+    @RegisterExtension private static final Quorate QUORATE = Quorate.forTheClass();
+
+    private static ManagedCluster cluster;
+
+    @BeforeAll
+    static void create(@TempDir Path directory) throws Exception {
+        var file = Files.writeString(directory.resolve("full.yaml"), specification());
+        QUORATE.done("cluster", "create", "full", "-f", file.toString());
+        cluster = QUORATE.cluster("full", "3.6.16");
+    }
 
     @Test
-    void statusReportsSameAlarmAsEtcdctl(@TempDir Path directory) throws Exception {
-        var cluster = create(directory);
-        fill(cluster);
+    void statusReportsSameAlarmAsEtcdctl() throws Exception {
+        fill();
 
-        var run = quorate.run("cluster", "status", "full", "--deadline", "10s", "-o", "json");
+        var run = QUORATE.run("cluster", "status", "full", "--deadline", "10s", "-o", "json");
 
         var status = run.expect(3).json();
         assertThat(status.path("health").asString()).isEqualTo("DEGRADED");
@@ -43,15 +52,14 @@ class FullDatabaseIT {
 
     /// Runs the commands in the order that `cluster status` suggests.
     @Test
-    void compactionAndDefragmentationFreeSpace(@TempDir Path directory) throws Exception {
-        var cluster = create(directory);
-        fill(cluster);
-        assertThat(quorate.run("cluster", "status", "full", "--deadline", "10s").expect(3).err())
+    void compactionAndDefragmentationFreeSpace() throws Exception {
+        fill();
+        assertThat(QUORATE.run("cluster", "status", "full", "--deadline", "10s").expect(3).err())
                 .contains("compaction --physical", "defrag --cluster", "alarm disarm");
 
         etcdctl("del", "--prefix", "key-");
         var status =
-                quorate.run("cluster", "status", "full", "--deadline", "10s", "-o", "json")
+                QUORATE.run("cluster", "status", "full", "--deadline", "10s", "-o", "json")
                         .expect(3)
                         .json();
         etcdctl(
@@ -62,22 +70,16 @@ class FullDatabaseIT {
         etcdctl("--command-timeout=1h", "defrag", "--cluster");
         etcdctl("alarm", "disarm");
 
-        assertThat(fill(cluster)).isGreaterThan(VALUES_MAX / 4);
+        assertThat(fill()).isGreaterThan(VALUES_MAX / 4);
     }
 
     private void etcdctl(String... arguments) throws Exception {
         var all = new ArrayList<>(List.of("etcdctl", "-c", "full", "--"));
         all.addAll(List.of(arguments));
-        quorate.done(all.toArray(String[]::new));
+        QUORATE.done(all.toArray(String[]::new));
     }
 
-    private ManagedCluster create(Path directory) throws Exception {
-        var file = Files.writeString(directory.resolve("full.yaml"), specification());
-        quorate.done("cluster", "create", "full", "-f", file.toString());
-        return quorate.cluster("full", "3.6.16");
-    }
-
-    private String specification() {
+    private static String specification() {
         return """
         apiVersion: quorate.dev/v1
         kind: EtcdCluster
@@ -92,11 +94,11 @@ class FullDatabaseIT {
                 .formatted(
                         Ports.free(),
                         Ports.free(),
-                        quorate.home().resolve("data").resolve("full").resolve("local-1"));
+                        QUORATE.home().resolve("data").resolve("full").resolve("local-1"));
     }
 
     /// Writes until the quota is reached and returns the number of values written.
-    private static int fill(ManagedCluster cluster) throws Exception {
+    private static int fill() throws Exception {
         var etcdctl = new Etcdctl(cluster.programs(), cluster.tls());
         var endpoint = cluster.endpoints().getFirst();
         for (var written = 0; written < VALUES_MAX; written++) {

@@ -17,7 +17,7 @@ class HeldClusterIT {
         var lines = cluster.journalLines();
         var first = quorate.begin("cluster", "scale", "3", "-c", "held", "--yes");
         assertThat(first.reaches(() -> cluster.journalLines() > lines)).isTrue();
-        var patient = quorate.begin("cluster", "scale", "3", "-c", "held", "--yes", "--wait");
+        var waiting = quorate.begin("cluster", "scale", "3", "-c", "held", "--yes", "--wait");
 
         var second = quorate.run("member", "stop", "held-1", "-c", "held", "--yes");
         var shown = cluster.status();
@@ -35,11 +35,11 @@ class HeldClusterIT {
                 .isEqualTo("cluster scale 3 -c held");
 
         assertThat(
-                        patient.reaches(
-                                () -> patient.errors().contains("Waiting for \"cluster scale 3")))
+                        waiting.reaches(
+                                () -> waiting.errors().contains("Waiting for \"cluster scale 3")))
                 .isTrue();
         first.kill();
-        patient.await().expect(0);
+        waiting.await().expect(0);
         assertThat(cluster.status().path("health").asString()).isEqualTo("HEALTHY");
     }
 

@@ -57,7 +57,7 @@ class InterruptedIT {
             }
 
             assertThat(said())
-                    .contains("error: interrupted", "There is no new backup", "next:  " + command);
+                    .contains("error: interrupted", "No backup was created", "next:  " + command);
         }
     }
 

@@ -64,10 +64,11 @@ class LostDiskIT {
                     .contains(ids.get(0), ids.get(2))
                     .doesNotContain(ids.get(1));
             Leftovers.expectNone(cluster, List.of("local-1", "local-2", "local-3"));
-            var asides =
+            var quarantined =
                     quorate.done("member", "quarantine", "list", "-c", "disk", "-o", "json").json();
-            assertThat(asides.path("items").size()).isEqualTo(1);
-            assertThat(asides.path("items").path(0).path("host").asString()).isEqualTo("local-2");
+            assertThat(quarantined.path("items").size()).isEqualTo(1);
+            assertThat(quarantined.path("items").path(0).path("host").asString())
+                    .isEqualTo("local-2");
             writer.awaitProgress();
             writer.verifyAllPresent(cluster);
         }

@@ -9,6 +9,7 @@ import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.Writer;
 
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -33,16 +34,27 @@ class PowerCutIT {
     }
 
     @Test
-    void restartsMembersInAnyOrderAndIgnoresReusedPids() throws Exception {
+    void applyRestartsAllMembersWithoutLosingWrites() throws Exception {
         var cluster = quorate.create("power", 3, "3.6.16");
         var before = cluster.status();
         try (var writer = Writer.to(cluster)) {
             cutPower();
             quorate.run("cluster", "status", "power", "--deadline", "10s").expect(10);
+
             quorate.done("cluster", "apply", "-c", "power", "--yes");
+
             expectSameCluster(before, cluster.status());
             writer.awaitProgress();
+            writer.verifyAllPresent(cluster);
+        }
+    }
 
+    @Test
+    @Tag("full")
+    void restartsMembersInAnyOrderAndIgnoresReusedPids() throws Exception {
+        var cluster = quorate.create("power", 3, "3.6.16");
+        var before = cluster.status();
+        try (var writer = Writer.to(cluster)) {
             cutPower();
             for (var member : List.of("power-3", "power-1", "power-2")) {
                 quorate.done("member", "start", member, "-c", "power");

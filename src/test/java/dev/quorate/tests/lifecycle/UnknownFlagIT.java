@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.tests.fixture.InProcess;
 import dev.quorate.tests.fixture.Ports;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -47,9 +48,8 @@ class UnknownFlagIT {
         }
     }
 
-    @ParameterizedTest
-    @CsvSource({"plan", "apply"})
-    void planAndApplyRejectUnknownFlag(String verb) throws IOException {
+    @Test
+    void planAndApplyRejectUnknownFlag() throws IOException {
         var home = new InProcess(directory.resolve("home"));
         home.done(
                 "cluster",
@@ -60,10 +60,12 @@ class UnknownFlagIT {
         try {
             var file = specification("3.6.16", "snapshot-cuont");
 
-            var refused = home.run("cluster", verb, "-c", "dev", "-f", file.toString());
+            for (var verb : new String[] {"plan", "apply"}) {
+                var refused = home.run("cluster", verb, "-c", "dev", "-f", file.toString());
 
-            assertThat(refused.exitCode()).isEqualTo(2);
-            assertThat(refused.err()).contains(":15:7: ", "did you mean snapshot-count?");
+                assertThat(refused.exitCode()).isEqualTo(2);
+                assertThat(refused.err()).contains(":15:7: ", "did you mean snapshot-count?");
+            }
         } finally {
             home.done("cluster", "destroy", "dev", "--confirm", "dev");
         }

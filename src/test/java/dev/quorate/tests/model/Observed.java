@@ -32,7 +32,7 @@ record Observed(String told, JsonNode members, boolean caughtUp, boolean allServ
 
     private static final Duration DEADLINE = Duration.ofMillis(800);
     private static final int MEMBERS_MAX = 8;
-    private static final String NOBODY = "0";
+    private static final String NO_LEADER = "0";
 
     /// The report of one member.
     ///
@@ -102,7 +102,9 @@ record Observed(String told, JsonNode members, boolean caughtUp, boolean allServ
         var gateway = new Gateway(http, at.clientPort());
         try {
             var status = body(gateway.call("maintenance/status", "{}", DEADLINE));
-            var leads = status.filter(body -> !body.path("leader").asString(NOBODY).equals(NOBODY));
+            var leads =
+                    status.filter(
+                            body -> !body.path("leader").asString(NO_LEADER).equals(NO_LEADER));
             var serves =
                     leads.filter(body -> !body.path("isLearner").asBoolean(false)).isPresent()
                             && body(gateway.call("kv/range", "{\"key\":\"a2V5\"}", DEADLINE))
