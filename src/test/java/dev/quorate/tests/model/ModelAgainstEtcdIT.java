@@ -91,8 +91,8 @@ class ModelAgainstEtcdIT {
         var text =
                 new StringBuilder(
                         """
-                        # What etcd %s came to, step by step (docs/simulation.md). A star leads, a tilde learns,
-                        # a question mark has not told its name.
+                        # Results recorded from etcd %s, one line per action (see docs/simulation.md).
+                        # In member lists, * marks the leader, ~ a learner and ? an unstarted member.
                         """
                                 .formatted(version));
         answered.forEach(recording -> text.append('\n').append(recording.text()));

@@ -90,7 +90,7 @@ class EveryEffectTest {
         return !run.world().strikes();
     }
 
-    private static Scenario scenario(boolean founded, List<Fault> story) {
-        return Scenario.told(founded, 2, Duration.ofMinutes(1), Duration.ofMinutes(3), story);
+    private static Scenario scenario(boolean bootstrapped, List<Fault> story) {
+        return Scenario.told(bootstrapped, 2, Duration.ofMinutes(1), Duration.ofMinutes(3), story);
     }
 }

@@ -126,11 +126,11 @@ final class Faults {
             }
             case FOREIGN_ETCD_ON_PORT -> {
                 of(machine).kill();
-                var stranger = Stranger.on(of(machine), fault.amount() > 0, world.now());
+                var foreignEtcd = Stranger.on(of(machine), fault.amount() > 0, world.now());
                 lasting(
                         fault,
-                        () -> of(machine).listen(stranger),
-                        () -> of(machine).closePort(stranger));
+                        () -> of(machine).listen(foreignEtcd),
+                        () -> of(machine).closePort(foreignEtcd));
             }
             case CUT_PEERS -> lasting(fault, () -> cutBoth(at, to, 1), () -> cutBoth(at, to, -1));
             case CUT_PEERS_ONE_WAY ->

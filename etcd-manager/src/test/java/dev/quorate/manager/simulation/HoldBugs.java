@@ -50,9 +50,9 @@ final class HoldBugs {
                     }
 
                     @Override
-                    public HeldLock claim(Role role, String what, String person, Duration patience)
+                    public HeldLock claim(Role role, String what, String person, Duration timeout)
                             throws IOException, InterruptedException {
-                        return wrap(beforeTaking.apply(holds).claim(role, what, person, patience));
+                        return wrap(beforeTaking.apply(holds).claim(role, what, person, timeout));
                     }
 
                     @Override

@@ -111,9 +111,9 @@ final class HostBugs {
             }
 
             @Override
-            public void stop(HostSpec host, Duration patience)
+            public void stop(HostSpec host, Duration timeout)
                     throws IOException, InterruptedException {
-                super.stop(before(host), patience);
+                super.stop(before(host), timeout);
             }
 
             @Override

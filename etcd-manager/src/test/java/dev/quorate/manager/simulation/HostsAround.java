@@ -34,8 +34,8 @@ class HostsAround implements Host {
     }
 
     @Override
-    public void stop(HostSpec host, Duration patience) throws IOException, InterruptedException {
-        delegate.stop(host, patience);
+    public void stop(HostSpec host, Duration timeout) throws IOException, InterruptedException {
+        delegate.stop(host, timeout);
     }
 
     @Override

@@ -106,8 +106,8 @@ final class Invariants {
     }
 
     /// Called when a process requests the member list from a foreign etcd.
-    void believing(Program program, Stranger stranger) {
-        membership.believing(program, stranger);
+    void believing(Program program, Stranger foreignEtcd) {
+        membership.believing(program, foreignEtcd);
     }
 
     /// Records the voters before a change.

@@ -124,18 +124,18 @@ final class MembershipRules {
 
     /// Checks a member list request to a foreign etcd. A process that has read an identity record
     /// knows the cluster ID and must notice the mismatch.
-    void believing(Program program, Stranger stranger) {
+    void believing(Program program, Stranger foreignEtcd) {
         var looked = program.seen().at();
         var known =
                 world.machines().stream()
                         .filter(at -> at.inspectedAt() >= looked)
                         .flatMap(at -> at.record().stream())
                         .anyMatch(record -> record.clusterId().isPresent());
-        if (!stranger.ours() && stranger.since() < looked && known) {
+        if (!foreignEtcd.ours() && foreignEtcd.since() < looked && known) {
             throw new Violation(
                     "foreign-etcd-ignored",
                     "%s requests the member list from a foreign etcd on %s"
-                            .formatted(program.name(), stranger.machine().name()));
+                            .formatted(program.name(), foreignEtcd.machine().name()));
         }
     }
 

@@ -35,7 +35,7 @@ final class ModelEtcd implements Etcd {
         var machine = world.machineAt(endpoint);
         var member = answering(machine, deadline, true);
         if (member.isEmpty()) {
-            return stranger(machine, deadline)
+            return foreignEtcd(machine, deadline)
                     .map(other -> other.probe(world.version().toString()))
                     .orElse(
                             new EndpointProbe(
@@ -93,7 +93,7 @@ final class ModelEtcd implements Etcd {
         return machine.process();
     }
 
-    private Optional<Stranger> stranger(Machine machine, Duration deadline) {
+    private Optional<Stranger> foreignEtcd(Machine machine, Duration deadline) {
         return machine.stranger()
                 .filter(_ -> world.network().clientOpen(machine.index()))
                 .filter(_ -> !tooLate(machine, deadline));
@@ -115,10 +115,11 @@ final class ModelEtcd implements Etcd {
         // The member list is in memory. Only a linearizable read waits for the disk.
         var member = answering(machine, deadline, barrier);
         if (member.isEmpty()) {
-            var stranger = stranger(machine, deadline).filter(other -> !(barrier && other.ours()));
-            if (stranger.isPresent()) {
-                world.invariants().believing(program, stranger.get());
-                return stranger.get().members(barrier);
+            var foreignEtcd =
+                    foreignEtcd(machine, deadline).filter(other -> !(barrier && other.ours()));
+            if (foreignEtcd.isPresent()) {
+                world.invariants().believing(program, foreignEtcd.get());
+                return foreignEtcd.get().members(barrier);
             }
             throw new EtcdException(Kind.UNREACHABLE, endpoint + " does not answer");
         }

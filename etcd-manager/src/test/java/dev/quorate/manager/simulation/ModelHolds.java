@@ -102,7 +102,7 @@ record ModelHolds(World world, Program program, Cabinet cabinet) implements Lock
     }
 
     @Override
-    public HeldLock claim(Role role, String what, String person, Duration patience)
+    public HeldLock claim(Role role, String what, String person, Duration timeout)
             throws IOException {
         var slot = cabinet.slot(role);
         var begun = world.now();
@@ -113,7 +113,7 @@ record ModelHolds(World world, Program program, Cabinet cabinet) implements Lock
                 return hold;
             } catch (OperatorException busy) {
                 var yields = holder(role).map(Holder::yields).orElse(true);
-                var longest = yields && YIELD_MAX.compareTo(patience) > 0 ? YIELD_MAX : patience;
+                var longest = yields && YIELD_MAX.compareTo(timeout) > 0 ? YIELD_MAX : timeout;
                 if (busy.failure() != Failure.BUSY || world.now() - begun >= longest.toNanos()) {
                     slot.claimant = null;
                     throw busy;

@@ -179,7 +179,7 @@ final class ModelHosts implements Host {
     }
 
     @Override
-    public void stop(HostSpec host, Duration patience) throws IOException {
+    public void stop(HostSpec host, Duration timeout) throws IOException {
         var _ =
                 effect(
                         "stop %s".formatted(host.name()),

@@ -112,8 +112,8 @@ record ModelRecords(World world, Program program, Cabinet cabinet) implements Cl
     }
 
     @Override
-    public void writeAilments(Map<MemberId, MemberCondition> ailments) throws IOException {
-        write("conditions", () -> cabinet.writeAilments(ailments));
+    public void writeAilments(Map<MemberId, MemberCondition> conditions) throws IOException {
+        write("conditions", () -> cabinet.writeAilments(conditions));
     }
 
     @Override

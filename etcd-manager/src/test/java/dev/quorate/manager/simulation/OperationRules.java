@@ -92,7 +92,8 @@ final class OperationRules {
         return switch (step) {
             case PlanStep.StartMember start -> carrier(start.host(), start.member());
             case PlanStep.StopMember stop -> carrier(stop.host(), stop.member());
-            case PlanStep.QuarantineData aside -> carrier(aside.host(), aside.member());
+            case PlanStep.QuarantineData quarantine ->
+                    carrier(quarantine.host(), quarantine.member());
             case PlanStep.RemoveMember remove ->
                     world.machines().stream()
                             .filter(at ->

@@ -127,8 +127,8 @@ class RecordsAround implements ClusterState {
     }
 
     @Override
-    public void writeAilments(Map<MemberId, MemberCondition> ailments) throws IOException {
-        delegate.writeAilments(ailments);
+    public void writeAilments(Map<MemberId, MemberCondition> conditions) throws IOException {
+        delegate.writeAilments(conditions);
     }
 
     @Override

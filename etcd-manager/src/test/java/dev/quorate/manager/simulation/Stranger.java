@@ -26,7 +26,7 @@ record Stranger(Machine machine, long clusterId, boolean ours, long since) {
     }
 
     private MemberId id() {
-        return new MemberId(Start.idOf("stranger on " + machine.name()));
+        return new MemberId(Start.idOf("foreign etcd on " + machine.name()));
     }
 
     EndpointProbe probe(String version) {

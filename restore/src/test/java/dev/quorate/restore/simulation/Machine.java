@@ -134,7 +134,7 @@ final class Machine implements Host {
     }
 
     @Override
-    public void stop(HostSpec host, Duration patience) throws IOException {
+    public void stop(HostSpec host, Duration timeout) throws IOException {
         effect("stop " + host.name(), () -> running = false);
     }
 
