@@ -52,10 +52,10 @@ public final class OperatorException extends RuntimeException {
 
     /// Returns a copy with one entry for the `details` of the JSON error.
     ///
-    /// @param fact a string, number, list or record
-    public OperatorException with(String name, Object fact) {
+    /// @param value a string, number, list or record
+    public OperatorException with(String name, Object value) {
         return new OperatorException(
-                failure, code, problem(), unchanged, remedy, Map.of(name, fact), getCause());
+                failure, code, problem(), unchanged, remedy, Map.of(name, value), getCause());
     }
 
     public OperatorException withRemedy(String next) {

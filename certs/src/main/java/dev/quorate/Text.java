@@ -101,8 +101,8 @@ public final class Text {
 
     /// Wraps text between words at [#COLUMNS_MAX]. Longer words are not split.
     ///
-    /// @param further the prefix of every line after the first
-    public static List<String> wrapped(String text, String further) {
+    /// @param continuationPrefix the prefix of every line after the first
+    public static List<String> wrapped(String text, String continuationPrefix) {
         var lines = new ArrayList<String>();
         var rest = text;
         while (rest.length() > COLUMNS_MAX) {
@@ -115,7 +115,7 @@ public final class Text {
                 break;
             }
             lines.add(rest.substring(0, end).stripTrailing());
-            rest = further + rest.substring(end).strip();
+            rest = continuationPrefix + rest.substring(end).strip();
         }
         lines.add(rest);
         return lines;

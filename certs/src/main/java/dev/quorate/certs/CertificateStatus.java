@@ -56,11 +56,11 @@ public sealed interface CertificateStatus {
 
     /// Returns all pairs of a cluster: the CAs, then members and clients by name.
     static List<CertificateStatus> of(ClusterPki pki, Instant now) throws IOException {
-        var peerCa = pki.peerAuthority().certificate();
-        var clientCa = pki.clientAuthority().certificate();
+        var peerCa = pki.peerCa().certificate();
+        var clientCa = pki.clientCa().certificate();
         var all = new ArrayList<CertificateStatus>();
-        all.add(of(Kind.CA, "peer-ca", pki.peerAuthorityFiles(), peerCa, now));
-        all.add(of(Kind.CA, "client-ca", pki.clientAuthorityFiles(), clientCa, now));
+        all.add(of(Kind.CA, "peer-ca", pki.peerCaFiles(), peerCa, now));
+        all.add(of(Kind.CA, "client-ca", pki.clientCaFiles(), clientCa, now));
         for (var name : names(pki.members())) {
             var files = pki.member(name);
             all.add(of(Kind.PEER, name, files.peer(), peerCa, now));
@@ -76,8 +76,8 @@ public sealed interface CertificateStatus {
     /// Does not read keys.
     static Optional<Instant> earliestExpiry(ClusterPki pki) throws IOException {
         var pairs = new ArrayList<KeyPairDirectory>();
-        pairs.add(pki.peerAuthorityFiles());
-        pairs.add(pki.clientAuthorityFiles());
+        pairs.add(pki.peerCaFiles());
+        pairs.add(pki.clientCaFiles());
         for (var name : names(pki.members())) {
             pairs.add(pki.member(name).peer());
             pairs.add(pki.member(name).server());
@@ -114,7 +114,7 @@ public sealed interface CertificateStatus {
                     end,
                     alternativeNames(certificate),
                     Duration.between(now, end),
-                    RenewalPolicy.judge(certificate, authority, now));
+                    RenewalPolicy.evaluate(certificate, authority, now));
         } catch (OperatorException e) {
             return new Unusable(kind, owner, e.problem(), e.remedy());
         }

@@ -40,7 +40,7 @@ public final class ClusterPki {
     }
 
     /// The certificate lifetimes for a new cluster.
-    public record Validity(Duration authority, Duration leaf) {}
+    public record Validity(Duration ca, Duration leaf) {}
 
     /// Creates the CAs, the signing key and Quorate's client certificate if they are missing.
     /// Existing files are kept, so calling this again completes an interrupted call.
@@ -51,22 +51,22 @@ public final class ClusterPki {
             throws IOException {
         authority(
                 directory.resolve(PEER_CA),
-                () -> CertificateAuthority.create(cluster, "peer CA", validity.authority(), now));
+                () -> CertificateAuthority.create(cluster, "peer CA", validity.ca(), now));
         authority(
                 directory.resolve(CLIENT_CA),
-                () -> CertificateAuthority.create(cluster, "client CA", validity.authority(), now));
+                () -> CertificateAuthority.create(cluster, "client CA", validity.ca(), now));
         return complete(directory, validity.leaf(), now);
     }
 
-    /// Works like [#create], but copies the CAs from `peer-ca/` and `client-ca/` in `authorities`.
+    /// Works like [#create], but copies the CAs from `peer-ca/` and `client-ca/` in `caDirectory`.
     /// Each is a [KeyPairDirectory] or contains plain `cert.pem` and `key.pem` files. The signing
     /// key is never copied.
     ///
     /// @throws OperatorException if the given CAs are unusable, or different CAs already exist
     public static ClusterPki createFrom(
-            Path authorities, Path directory, String cluster, Duration leafValidity, Instant now)
+            Path caDirectory, Path directory, String cluster, Duration leafValidity, Instant now)
             throws IOException {
-        var given = usable(authorities, now);
+        var given = usable(caDirectory, now);
         var places = List.of(directory.resolve(PEER_CA), directory.resolve(CLIENT_CA));
         for (int i = 0; i < given.size(); i++) {
             checkNoOther(places.get(i), cluster, given.get(i));
@@ -81,16 +81,16 @@ public final class ClusterPki {
     /// Checks that [#createFrom] can use the CAs.
     ///
     /// @throws OperatorException if they are unusable
-    public static void requireUsable(Path authorities, Instant now) throws IOException {
-        var _ = usable(authorities, now);
+    public static void requireUsable(Path caDirectory, Instant now) throws IOException {
+        var _ = usable(caDirectory, now);
     }
 
-    private static List<CertificateAuthority> usable(Path authorities, Instant now)
+    private static List<CertificateAuthority> usable(Path caDirectory, Instant now)
             throws IOException {
         var given =
                 List.of(
-                        CertificateAuthority.load(authorities.resolve(PEER_CA)),
-                        CertificateAuthority.load(authorities.resolve(CLIENT_CA)));
+                        CertificateAuthority.load(caDirectory.resolve(PEER_CA)),
+                        CertificateAuthority.load(caDirectory.resolve(CLIENT_CA)));
         for (var authority : given) {
             authority.checkValid(now);
         }
@@ -119,8 +119,8 @@ public final class ClusterPki {
             throws IOException {
         var files = member(member);
         var request = new CertificateRequest(member, names, validity);
-        var peer = peerAuthority().issue(request, now);
-        var server = clientAuthority().issue(request, now);
+        var peer = peerCa().issue(request, now);
+        var server = clientCa().issue(request, now);
         files.peer().write(peer);
         files.server().write(server);
         return files;
@@ -133,16 +133,15 @@ public final class ClusterPki {
     public KeyPairDirectory issueClient(String client, Duration validity, Instant now)
             throws IOException {
         var files = client(client);
-        files.write(
-                clientAuthority().issue(new CertificateRequest(client, List.of(), validity), now));
+        files.write(clientCa().issue(new CertificateRequest(client, List.of(), validity), now));
         return files;
     }
 
     /// Deletes the pairs of a permanently removed member.
-    public void forgetMember(String member) throws IOException {
+    public void deleteMember(String member) throws IOException {
         var gone = members().resolve(checkedName("member", member));
         if (Files.isDirectory(gone)) {
-            DurableWrite.carryOut(DurableWrite.delete(gone));
+            DurableWrite.apply(DurableWrite.delete(gone));
         }
     }
 
@@ -160,26 +159,26 @@ public final class ClusterPki {
     }
 
     /// @throws OperatorException if the CA is missing or unusable
-    public CertificateAuthority peerAuthority() throws IOException {
+    public CertificateAuthority peerCa() throws IOException {
         return CertificateAuthority.load(directory.resolve(PEER_CA));
     }
 
     /// @throws OperatorException if the CA is missing or unusable
-    public CertificateAuthority clientAuthority() throws IOException {
+    public CertificateAuthority clientCa() throws IOException {
         return CertificateAuthority.load(directory.resolve(CLIENT_CA));
     }
 
     /// Returns the CA certificate for peer connections, without reading its key.
     ///
     /// @throws OperatorException if the certificate is missing or unusable
-    public X509Certificate peerAuthorityCertificate() throws IOException {
+    public X509Certificate peerCaCertificate() throws IOException {
         return certificate(PEER_CA);
     }
 
     /// Returns the CA certificate for client connections, without reading its key.
     ///
     /// @throws OperatorException if the certificate is missing or unusable
-    public X509Certificate clientAuthorityCertificate() throws IOException {
+    public X509Certificate clientCaCertificate() throws IOException {
         return certificate(CLIENT_CA);
     }
 
@@ -210,11 +209,11 @@ public final class ClusterPki {
         return directory.resolve("clients");
     }
 
-    KeyPairDirectory peerAuthorityFiles() {
+    KeyPairDirectory peerCaFiles() {
         return new KeyPairDirectory(directory.resolve(PEER_CA));
     }
 
-    KeyPairDirectory clientAuthorityFiles() {
+    KeyPairDirectory clientCaFiles() {
         return new KeyPairDirectory(directory.resolve(CLIENT_CA));
     }
 

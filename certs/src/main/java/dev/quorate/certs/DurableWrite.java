@@ -99,7 +99,7 @@ final class DurableWrite {
         }
     }
 
-    static void carryOut(List<FileOperation> operations) throws IOException {
+    static void apply(List<FileOperation> operations) throws IOException {
         for (var operation : operations) {
             operation.apply();
         }

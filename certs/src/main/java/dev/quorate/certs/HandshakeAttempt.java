@@ -42,7 +42,7 @@ final class HandshakeAttempt {
             if (version == Tls.Version.V1_3) {
                 awaitLateAlert(secured);
             }
-            return new HandshakeResult.Completed(trust.judged().orElseThrow().served());
+            return new HandshakeResult.Completed(trust.validation().orElseThrow().served());
         } catch (IOException e) {
             return failure(e);
         }
@@ -71,7 +71,7 @@ final class HandshakeAttempt {
     }
 
     private HandshakeResult failure(IOException problem) {
-        return trust.judged()
+        return trust.validation()
                 .<HandshakeResult>map(judged ->
                         switch (judged) {
                             case RecordingTrustManager.Accepted(var served) ->

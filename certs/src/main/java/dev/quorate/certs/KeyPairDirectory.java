@@ -59,7 +59,7 @@ public record KeyPairDirectory(Path directory) {
     }
 
     void write(TlsCredentials identity) throws IOException {
-        DurableWrite.carryOut(DurableWrite.pair(directory, identity));
+        DurableWrite.apply(DurableWrite.pair(directory, identity));
     }
 
     private Path generation() throws IOException {

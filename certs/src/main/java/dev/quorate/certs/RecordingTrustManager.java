@@ -14,24 +14,24 @@ import javax.net.ssl.X509ExtendedTrustManager;
 /// instance per handshake.
 final class RecordingTrustManager extends X509ExtendedTrustManager {
     private final X509ExtendedTrustManager delegate;
-    private volatile @Nullable Judged judged;
+    private volatile @Nullable Validation validation;
 
     RecordingTrustManager(X509ExtendedTrustManager delegate) {
         this.delegate = delegate;
     }
 
     /// The result of validating the server's certificate.
-    sealed interface Judged {
+    sealed interface Validation {
         X509Certificate served();
     }
 
-    record Accepted(X509Certificate served) implements Judged {}
+    record Accepted(X509Certificate served) implements Validation {}
 
-    record Declined(X509Certificate served, String reason) implements Judged {}
+    record Declined(X509Certificate served, String reason) implements Validation {}
 
     /// Returns the result, or empty if the server has not sent a certificate.
-    Optional<Judged> judged() {
-        return Optional.ofNullable(judged);
+    Optional<Validation> validation() {
+        return Optional.ofNullable(validation);
     }
 
     @Override
@@ -82,9 +82,9 @@ final class RecordingTrustManager extends X509ExtendedTrustManager {
     private void record(X509Certificate[] chain, Check check) throws CertificateException {
         try {
             check.run();
-            judged = new Accepted(chain[0]);
+            validation = new Accepted(chain[0]);
         } catch (CertificateException e) {
-            judged = new Declined(chain[0], HandshakeAttempt.reason(e));
+            validation = new Declined(chain[0], HandshakeAttempt.reason(e));
             throw e;
         }
     }

@@ -26,7 +26,8 @@ public final class RenewalPolicy {
     ///
     /// The lifetime is counted from the time of issue, one hour after NotBefore. Otherwise a leaf
     /// that is valid for minutes would be due immediately.
-    public static Verdict judge(Instant notBefore, Instant notAfter, Instant caEnd, Instant now) {
+    public static Verdict evaluate(
+            Instant notBefore, Instant notAfter, Instant caEnd, Instant now) {
         if (now.isBefore(notBefore)) {
             return Verdict.DUE;
         }
@@ -40,8 +41,8 @@ public final class RenewalPolicy {
         return notAfter.isBefore(caEnd) ? Verdict.DUE : Verdict.LIMITED_BY_CA;
     }
 
-    public static Verdict judge(X509Certificate leaf, X509Certificate authority, Instant now) {
-        return judge(
+    public static Verdict evaluate(X509Certificate leaf, X509Certificate authority, Instant now) {
+        return evaluate(
                 leaf.getNotBefore().toInstant(),
                 leaf.getNotAfter().toInstant(),
                 authority.getNotAfter().toInstant(),

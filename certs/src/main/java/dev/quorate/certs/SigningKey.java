@@ -56,7 +56,7 @@ public final class SigningKey {
         if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
             throw new IllegalStateException(file + " already exists");
         }
-        DurableWrite.carryOut(DurableWrite.key(file, Pem.encode(privateKey)));
+        DurableWrite.apply(DurableWrite.key(file, Pem.encode(privateKey)));
     }
 
     /// Returns the 64-byte signature of the content.

@@ -63,8 +63,8 @@ public final class Tls {
     /// Returns a trust manager for the CA certificates in a PEM file.
     ///
     /// @throws OperatorException if the file is unusable
-    public static TrustManager trustManager(Path authorities) throws IOException {
-        return trustManager(PemFile.certificates(authorities));
+    public static TrustManager trustManager(Path caFile) throws IOException {
+        return trustManager(PemFile.certificates(caFile));
     }
 
     static List<KeyManager> keyManagers(TlsCredentials identity) {

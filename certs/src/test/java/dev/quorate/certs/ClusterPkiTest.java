@@ -32,8 +32,8 @@ class ClusterPkiTest {
     void usesSeparatePeerAndClientCas() throws Exception {
         var pki = create("pki");
         var files = pki.issueMember("m1", Samples.LOOPBACK, LEAF_LIFE, NOW);
-        var peerCa = pki.peerAuthority().certificate();
-        var clientCa = pki.clientAuthority().certificate();
+        var peerCa = pki.peerCa().certificate();
+        var clientCa = pki.clientCa().certificate();
 
         assertThat(peerCa.getSubjectX500Principal())
                 .isNotEqualTo(clientCa.getSubjectX500Principal());
@@ -90,15 +90,15 @@ class ClusterPkiTest {
     @ValueSource(strings = {"client-ca", "signer", "clients"})
     void createCompletesInterruptedCreate(String missing) throws Exception {
         var first = create("pki");
-        var peerCa = first.peerAuthority().certificate();
-        var clientCa = first.clientAuthority().certificate();
-        DurableWrite.carryOut(DurableWrite.delete(root.resolve("pki").resolve(missing)));
+        var peerCa = first.peerCa().certificate();
+        var clientCa = first.clientCa().certificate();
+        DurableWrite.apply(DurableWrite.delete(root.resolve("pki").resolve(missing)));
 
         var second = create("pki");
 
-        assertThat(second.peerAuthority().certificate()).isEqualTo(peerCa);
+        assertThat(second.peerCa().certificate()).isEqualTo(peerCa);
         assertThat(own(second).trusted()).containsExactly(clientCa);
-        assertThat(second.clientAuthority().certificate().equals(clientCa))
+        assertThat(second.clientCa().certificate().equals(clientCa))
                 .isEqualTo(!missing.equals("client-ca"));
     }
 
@@ -111,7 +111,7 @@ class ClusterPkiTest {
 
         assertIssued(
                 pki.issueMember("m1", Samples.LOOPBACK, LEAF_LIFE, NOW).peer().read(),
-                pki.peerAuthority().certificate());
+                pki.peerCa().certificate());
         assertThat(root.resolve("pki/peer-ca/000001/cert.pem")).doesNotExist();
     }
 
@@ -144,10 +144,9 @@ class ClusterPkiTest {
 
         var copy = createFrom("source", "copy");
 
-        assertThat(copy.peerAuthority().certificate())
-                .isEqualTo(source.peerAuthority().certificate());
+        assertThat(copy.peerCa().certificate()).isEqualTo(source.peerCa().certificate());
         assertThat(copy.signer().verifyingKey()).isNotEqualTo(source.signer().verifyingKey());
-        assertIssued(own(copy), source.clientAuthority().certificate());
+        assertIssued(own(copy), source.clientCa().certificate());
         assertSame(copy, createFrom("source", "copy"));
     }
 
@@ -166,8 +165,8 @@ class ClusterPkiTest {
 
         var copy = createFrom("plain", "copy");
 
-        assertThat(copy.clientAuthority().certificate())
-                .isEqualTo(create("source").clientAuthority().certificate());
+        assertThat(copy.clientCa().certificate())
+                .isEqualTo(create("source").clientCa().certificate());
     }
 
     @Test
@@ -217,8 +216,8 @@ class ClusterPkiTest {
         pki.issueMember("m1", Samples.LOOPBACK, LEAF_LIFE, NOW);
         pki.issueMember("m2", Samples.LOOPBACK, LEAF_LIFE, NOW);
 
-        pki.forgetMember("m1");
-        pki.forgetMember("m1");
+        pki.deleteMember("m1");
+        pki.deleteMember("m1");
 
         assertThat(root.resolve("pki/members/m1")).doesNotExist();
         assertThat(pki.member("m2").server().read()).isNotNull();
@@ -244,10 +243,8 @@ class ClusterPkiTest {
     }
 
     private static void assertSame(ClusterPki one, ClusterPki other) throws Exception {
-        assertThat(one.peerAuthority().certificate())
-                .isEqualTo(other.peerAuthority().certificate());
-        assertThat(one.clientAuthority().certificate())
-                .isEqualTo(other.clientAuthority().certificate());
+        assertThat(one.peerCa().certificate()).isEqualTo(other.peerCa().certificate());
+        assertThat(one.clientCa().certificate()).isEqualTo(other.clientCa().certificate());
         assertThat(one.signer().verifyingKey()).isEqualTo(other.signer().verifyingKey());
     }
 }

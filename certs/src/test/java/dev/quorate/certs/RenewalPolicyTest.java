@@ -40,9 +40,9 @@ class RenewalPolicyTest {
     void externalLeafValidForUnderAnHourUsesItsFullLifetime() {
         var end = ISSUED.plus(Duration.ofMinutes(30));
 
-        assertThat(RenewalPolicy.judge(ISSUED, end, FAR, ISSUED.plus(Duration.ofMinutes(19))))
+        assertThat(RenewalPolicy.evaluate(ISSUED, end, FAR, ISSUED.plus(Duration.ofMinutes(19))))
                 .isEqualTo(FRESH);
-        assertThat(RenewalPolicy.judge(ISSUED, end, FAR, ISSUED.plus(Duration.ofMinutes(21))))
+        assertThat(RenewalPolicy.evaluate(ISSUED, end, FAR, ISSUED.plus(Duration.ofMinutes(21))))
                 .isEqualTo(DUE);
     }
 
@@ -65,6 +65,6 @@ class RenewalPolicyTest {
     }
 
     private static RenewalPolicy.Verdict verdict(Duration life, Instant caEnd, Instant now) {
-        return RenewalPolicy.judge(ISSUED.minus(HOUR), ISSUED.plus(life), caEnd, now);
+        return RenewalPolicy.evaluate(ISSUED.minus(HOUR), ISSUED.plus(life), caEnd, now);
     }
 }

@@ -15,7 +15,7 @@ import java.util.Objects;
 public final class Errors {
     private Errors() {}
 
-    public static OperatorException explain(Exception problem) {
+    public static OperatorException toOperatorException(Exception problem) {
         return switch (problem) {
             case OperatorException known -> known;
             case InterruptedException interrupted ->
@@ -28,7 +28,7 @@ public final class Errors {
                             interrupted);
             // Directory streams wrap errors that occur during iteration.
             case UncheckedIOException wrapped ->
-                    explain(Objects.requireNonNull(wrapped.getCause()));
+                    toOperatorException(Objects.requireNonNull(wrapped.getCause()));
             case AccessDeniedException denied ->
                     new OperatorException(
                             Failure.HOST_ACCESS,

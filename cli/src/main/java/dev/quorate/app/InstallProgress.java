@@ -24,9 +24,9 @@ final class InstallProgress implements ReleaseProgress, AutoCloseable {
     @Override
     public void bytes(long done, long total) {
         if (seen == 0) {
-            progress.begun(phase, total);
+            progress.started(phase, total);
         }
-        progress.moved(done - seen);
+        progress.transferred(done - seen);
         seen = done;
     }
 

@@ -39,7 +39,7 @@ public final class OperationLock {
             if (!announced) {
                 progress.note(
                         "  … Waiting for \"%s\" by %s"
-                                .formatted(holder.get().what(), holder.get().person()));
+                                .formatted(holder.get().command(), holder.get().user()));
                 announced = true;
             }
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());

@@ -17,10 +17,10 @@ public interface ProgressListener {
     /// Receives the byte counts of transfers until it is closed.
     interface Transfer extends TransferListener, Scope {
         @Override
-        default void begun(String what, long bytes) {}
+        default void started(String what, long bytes) {}
 
         @Override
-        default void moved(long bytes) {}
+        default void transferred(long bytes) {}
 
         @Override
         default void note(String line) {}

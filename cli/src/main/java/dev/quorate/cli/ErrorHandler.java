@@ -35,14 +35,14 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
     public int handleExecutionException(
             Exception problem, CommandLine commandLine, ParseResult parsed) {
         var err = commandLine.getErr();
-        if (problem instanceof Terminal.Unread) {
+        if (problem instanceof Terminal.OutputClosedException) {
             err.println("note:  stopped early: " + problem.getMessage());
             err.flush();
-            return ExitCode.UNREAD;
+            return ExitCode.OUTPUT_CLOSED;
         }
         var failure =
                 withStoreOptions(
-                        Errors.explain(
+                        Errors.toOperatorException(
                                 problem instanceof AfterOutputException late
                                         ? late.problem()
                                         : problem),
@@ -104,7 +104,7 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
                 .filter(StoreOptions.class::isInstance)
                 .map(StoreOptions.class::cast)
                 .findFirst()
-                .map(store -> failure.withRemedy(store.completed(failure.remedy())))
+                .map(store -> failure.withRemedy(store.addTo(failure.remedy())))
                 .orElse(failure);
     }
 

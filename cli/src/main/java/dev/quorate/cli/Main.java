@@ -15,14 +15,14 @@ public final class Main {
 
     @SuppressWarnings("SystemOut") // picocli's default writer does not report a closed pipe
     public static void main(String[] args) {
-        logSimply();
+        useSimpleLogger();
         var out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         System.exit(commandLine(Environment.ofProcess(), args).setOut(out).execute(args));
     }
 
     /// Selects slf4j-simple, which starts faster than Logback. The daemon selects Logback instead.
     /// Must be called before any logger is created.
-    public static void logSimply() {
+    public static void useSimpleLogger() {
         System.setProperty("slf4j.internal.verbosity", "WARN");
         System.setProperty("slf4j.provider", "org.slf4j.simple.SimpleServiceProvider");
     }

@@ -53,7 +53,7 @@ final class ArchiveLoop implements Runnable {
     }
 
     /// Requests a stop. Received changes are spooled, and uploaded if the store responds in time.
-    void end() {
+    void stop() {
         stopped.countDown();
     }
 
@@ -85,13 +85,13 @@ final class ArchiveLoop implements Runnable {
             } else {
                 archiving.uploadBacklog(cluster);
                 if (cluster.record().state() == State.DESTROYED) {
-                    end();
+                    stop();
                 }
                 while (!awaitStop(POLL_INTERVAL) && stamp.equals(state.stamp())) {}
             }
         } catch (OperatorException e) {
             if (e.code() == ErrorCode.LOCK_LOST) {
-                end();
+                stop();
                 return;
             }
             failed(e.problem(), e);
@@ -147,7 +147,7 @@ final class ArchiveLoop implements Runnable {
         var gapsScanned = -1;
         while (thread.isAlive() && !automation.watch().stopping() && stamp.equals(state.stamp())) {
             var status = session.status();
-            if (status.state() == ArchiverStatus.State.FOLLOWING) {
+            if (status.state() == ArchiverStatus.State.STREAMING) {
                 retry.reset();
                 lastProblem = "";
                 if (status.gaps().size() > gapsScanned) {

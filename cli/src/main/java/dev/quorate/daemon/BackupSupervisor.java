@@ -41,7 +41,7 @@ final class BackupSupervisor implements AutoCloseable {
     }
 
     /// Starts the archiver, the store probe and the schedules of a cluster.
-    void begin(FileClusterState cluster, Consumer<StoreProbeResult> onStoreProbe) {
+    void start(FileClusterState cluster, Consumer<StoreProbeResult> onStoreProbe) {
         storeProbes.put(
                 cluster.name(),
                 Worker.periodic(
@@ -50,7 +50,7 @@ final class BackupSupervisor implements AutoCloseable {
                         STORE_PROBE_INTERVAL,
                         () -> onStoreProbe.accept(automation.probeStore(cluster))));
         archive(cluster);
-        schedules.begin(cluster);
+        schedules.add(cluster);
     }
 
     /// Starts only the archive loop. A destroyed cluster may still have segments to upload.
@@ -80,7 +80,8 @@ final class BackupSupervisor implements AutoCloseable {
         var loop = new ArchiveLoop(automation, cluster);
         archiving.put(
                 key,
-                new Archiving(loop, Worker.start("archive-loop", cluster.name(), loop, loop::end)));
+                new Archiving(
+                        loop, Worker.start("archive-loop", cluster.name(), loop, loop::stop)));
     }
 
     /// Picks up schedule changes.
@@ -93,12 +94,12 @@ final class BackupSupervisor implements AutoCloseable {
         return Optional.ofNullable(archiving.get(cluster)).flatMap(each -> each.loop().status());
     }
 
-    void end(String cluster) throws InterruptedException {
-        schedules.end(cluster);
+    void stop(String cluster) throws InterruptedException {
+        schedules.remove(cluster);
         var archive = Optional.ofNullable(archiving.remove(cluster)).map(Archiving::worker);
         var store = Optional.ofNullable(storeProbes.remove(cluster));
         var workers = Stream.concat(archive.stream(), store.stream()).toList();
-        workers.forEach(Worker::end);
+        workers.forEach(Worker::stop);
         for (var worker : workers) {
             worker.await(STOP_TIMEOUT);
         }
@@ -106,11 +107,11 @@ final class BackupSupervisor implements AutoCloseable {
 
     @Override
     public void close() throws InterruptedException {
-        archiving.values().forEach(each -> each.worker().end());
-        storeProbes.values().forEach(Worker::end);
+        archiving.values().forEach(each -> each.worker().stop());
+        storeProbes.values().forEach(Worker::stop);
         schedules.close();
         for (var cluster : List.copyOf(archiving.keySet())) {
-            end(cluster);
+            stop(cluster);
         }
     }
 }

@@ -36,7 +36,7 @@ final class ClusterLoop implements Runnable {
     }
 
     /// Requests a stop after the current step.
-    void end() {
+    void stop() {
         stopped.countDown();
     }
 

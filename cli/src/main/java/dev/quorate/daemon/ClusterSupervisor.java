@@ -56,8 +56,8 @@ final class ClusterSupervisor implements AutoCloseable {
 
     private record Running(Worker reconciling, Worker renewing, String uid) {
         void end() {
-            reconciling.end();
-            renewing.end();
+            reconciling.stop();
+            renewing.stop();
         }
 
         void await() throws InterruptedException {
@@ -124,7 +124,7 @@ final class ClusterSupervisor implements AutoCloseable {
         }
         for (var name : List.copyOf(running.keySet())) {
             if (!names.contains(name)) {
-                end(name);
+                stop(name);
             }
         }
         count.set(running.size());
@@ -156,24 +156,24 @@ final class ClusterSupervisor implements AutoCloseable {
                 record.state() == State.DESTROYED
                         || (before != null && !before.uid().equals(record.uid()));
         if (before != null && gone) {
-            end(name);
+            stop(name);
         }
         if (!running.containsKey(name)) {
             // The archive loop of a destroyed cluster of this name may still be running.
-            backups.end(name);
+            backups.stop(name);
             if (record.state() == State.DESTROYED) {
                 backups.archive(state.get());
             } else {
-                begin(state.get(), record.uid());
+                start(state.get(), record.uid());
             }
             backups.archiveRetired(name);
         }
         stamps.put(name, stamp);
     }
 
-    private void begin(FileClusterState state, String uid) {
+    private void start(FileClusterState state, String uid) {
         var name = state.name();
-        var collector = metrics.begin(state);
+        var collector = metrics.register(state);
         var loop =
                 new ClusterLoop(
                         name,
@@ -182,18 +182,18 @@ final class ClusterSupervisor implements AutoCloseable {
         running.put(
                 name,
                 new Running(
-                        Worker.start("cluster", name, loop, loop::end),
+                        Worker.start("cluster", name, loop, loop::stop),
                         Worker.periodic(
                                 "certificates",
                                 name,
                                 RENEWAL_INTERVAL,
                                 () -> automation.renewCertificates(state)),
                         uid));
-        backups.begin(state, collector::storeProbed);
+        backups.start(state, collector::storeProbed);
     }
 
     /// Exposes this daemon's lock and shutdown state to the application layer.
-    private final class DaemonWatch implements ClusterReconciler.Watch {
+    private final class DaemonWatch implements ClusterReconciler.Supervisor {
         @Override
         public void check() throws IOException {
             lock.check();
@@ -210,26 +210,26 @@ final class ClusterSupervisor implements AutoCloseable {
         }
     }
 
-    private void end(String name) throws InterruptedException {
+    private void stop(String name) throws InterruptedException {
         stamps.remove(name);
         var ending = running.remove(name);
         if (ending != null) {
             ending.end();
-            backups.end(name);
+            backups.stop(name);
             ending.await();
-            metrics.end(name);
+            metrics.unregister(name);
         }
     }
 
     @Override
     public void close() throws InterruptedException {
         closed = true;
-        logs.end();
+        logs.stop();
         running.values().forEach(Running::end);
         backups.close();
         for (var each : running.entrySet()) {
             each.getValue().await();
-            metrics.end(each.getKey());
+            metrics.unregister(each.getKey());
         }
         running.clear();
     }

@@ -131,7 +131,7 @@ public final class Daemon {
             // Wait before listening, because the active daemon may be about to open the same
             // listener.
             if (System.nanoTime() - begun > STANDBY_LISTEN_DELAY.toNanos()) {
-                listener.tryAgain();
+                listener.retry();
             }
             pause(STANDBY_POLL_INTERVAL);
         }
@@ -140,7 +140,7 @@ public final class Daemon {
 
     private void listen(DaemonLock lock) throws IOException {
         try {
-            listener.begin();
+            listener.start();
         } catch (OperatorException refused) {
             lock.close();
             throw refused;
@@ -155,7 +155,7 @@ public final class Daemon {
                                 directory, lock, binaries, jobs, metrics, clock, this::stopping)) {
             while (!stopping() && clusters.holdsLock()) {
                 metrics.heartbeat(true);
-                listener.tryAgain();
+                listener.retry();
                 clusters.update();
                 pause(CLUSTER_POLL_INTERVAL);
             }

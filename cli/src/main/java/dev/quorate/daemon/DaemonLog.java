@@ -14,7 +14,7 @@ public final class DaemonLog {
 
     /// Configures logging. Call it before any logger is created; a backend that is already active
     /// stays.
-    public static void begin(LogFormat format) {
+    public static void configure(LogFormat format) {
         System.setProperty("slf4j.internal.verbosity", "WARN");
         System.setProperty("slf4j.provider", "ch.qos.logback.classic.spi.LogbackServiceProvider");
         if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {

@@ -72,16 +72,16 @@ final class JobDispatcher implements AutoCloseable {
     }
 
     /// Starts scheduling the jobs of a cluster.
-    void begin(FileClusterState cluster) {
+    void add(FileClusterState cluster) {
         stamps.put(cluster.name(), List.of());
         update(cluster.name());
     }
 
-    void end(String cluster) {
+    void remove(String cluster) {
         stamps.remove(cluster);
         problems.remove(cluster);
         for (var kind : JobType.values()) {
-            scheduler().forget(cluster, kind.text());
+            scheduler().cancel(cluster, kind.text());
         }
     }
 
@@ -134,7 +134,7 @@ final class JobDispatcher implements AutoCloseable {
         if (nextRun.isPresent()) {
             scheduler().set(state.name(), kind.text(), nextRun.get());
         } else {
-            scheduler().forget(state.name(), kind.text());
+            scheduler().cancel(state.name(), kind.text());
         }
     }
 
@@ -153,12 +153,12 @@ final class JobDispatcher implements AutoCloseable {
             return;
         }
         if (kind != JobType.SNAPSHOT && !backgroundJobs.tryAcquire()) {
-            scheduler().set(name, job, clock.instant().plus(Schedule.LOOK_AGAIN));
+            scheduler().set(name, job, clock.instant().plus(Schedule.DEFERRAL_RETRY_INTERVAL));
             return;
         }
         try {
             run(state.get(), kind);
-            set(state.get(), kind, Schedule.LOOK_AGAIN);
+            set(state.get(), kind, Schedule.DEFERRAL_RETRY_INTERVAL);
         } catch (IOException | RuntimeException | Error problem) {
             // Without a new timer, the job would silently never run again.
             LOG.atError()

@@ -117,7 +117,7 @@ final class JobScheduler implements AutoCloseable {
         }
     }
 
-    void forget(String cluster, String job) {
+    void cancel(String cluster, String job) {
         try {
             scheduler.deleteJob(JobKey.jobKey(job, cluster));
         } catch (SchedulerException e) {

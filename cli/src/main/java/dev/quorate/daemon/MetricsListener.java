@@ -45,7 +45,7 @@ final class MetricsListener implements AutoCloseable {
     /// Opens the port when the daemon starts.
     ///
     /// @throws OperatorException if the address given with `--listen` is unavailable
-    void begin() {
+    void start() {
         switch (listen) {
             case Off _ -> {}
             case At(var address, var required) -> {
@@ -62,11 +62,11 @@ final class MetricsListener implements AutoCloseable {
     }
 
     /// Opens the port unless it is open or the last attempt was recent.
-    void tryAgain() {
-        tryAgain(System.nanoTime());
+    void retry() {
+        retry(System.nanoTime());
     }
 
-    void tryAgain(long nanos) {
+    void retry(long nanos) {
         switch (listen) {
             case Off _ -> {}
             case At(var address, var _) -> {

@@ -47,7 +47,7 @@ final class PeriodicTask implements Runnable {
         }
     }
 
-    void end() {
+    void stop() {
         ended.countDown();
     }
 }

@@ -19,11 +19,11 @@ record Worker(String cluster, Thread thread, Runnable stopper) {
 
     static Worker periodic(String role, String cluster, Duration interval, PeriodicTask.Task task) {
         var periodic = new PeriodicTask(interval, task);
-        return start(role, cluster, periodic, periodic::end);
+        return start(role, cluster, periodic, periodic::stop);
     }
 
     /// Requests a stop without waiting.
-    void end() {
+    void stop() {
         stopper.run();
     }
 

@@ -41,7 +41,7 @@ class ClusterNameTest {
     void rejectsInvalidNameAndCreatesNothing(String name) {
         var shell = new Shell(directory.resolve("home"));
 
-        var result = shell.type("cluster", "create", name, "--local", "3");
+        var result = shell.run("cluster", "create", name, "--local", "3");
 
         assertThat(result.exit()).isEqualTo(2);
         assertThat(result.err()).contains("error: ", "Nothing was attempted.");
@@ -56,9 +56,9 @@ class ClusterNameTest {
         var shell = new Shell(directory.resolve("home"));
         var longest = "a".repeat(57);
 
-        var created = shell.type("cluster", "create", longest, "--local", "7", "--dry-run");
+        var created = shell.run("cluster", "create", longest, "--local", "7", "--dry-run");
         var restored =
-                shell.type(("restore run -c dev --latest --local 1 --as a" + longest).split(" "));
+                shell.run(("restore run -c dev --latest --local 1 --as a" + longest).split(" "));
 
         assertThat(created.exit()).as(created.err()).isZero();
         assertThat(restored.exit()).isEqualTo(2);
@@ -69,9 +69,8 @@ class ClusterNameTest {
     void rejectsNameThatLooksLikeAnOption() {
         var shell = new Shell(directory.resolve("home"));
 
-        assertThat(shell.type("cluster", "create", "-rf", "--local", "3").exit()).isEqualTo(2);
-        assertThat(shell.type("cluster", "create", "--local", "3", "--", "-rf").exit())
-                .isEqualTo(2);
+        assertThat(shell.run("cluster", "create", "-rf", "--local", "3").exit()).isEqualTo(2);
+        assertThat(shell.run("cluster", "create", "--local", "3", "--", "-rf").exit()).isEqualTo(2);
         assertThat(shell.home()).doesNotExist();
     }
 
@@ -80,7 +79,7 @@ class ClusterNameTest {
     void rejectsInvalidMemberCount(String members) {
         var shell = new Shell(directory.resolve("home"));
 
-        var result = shell.type("cluster", "create", "dev", "--local", members);
+        var result = shell.run("cluster", "create", "dev", "--local", members);
 
         assertThat(result.exit()).isEqualTo(2);
         assertThat(result.err()).contains("1, 3, 5 or 7");
@@ -93,7 +92,7 @@ class ClusterNameTest {
         var shell = new Shell(directory.resolve("home"));
 
         var result =
-                shell.type("cluster", "create", "dev", "--local", "3", "--etcd-version", version);
+                shell.run("cluster", "create", "dev", "--local", "3", "--etcd-version", version);
 
         assertThat(result.exit()).isEqualTo(2);
         assertThat(result.err()).contains("--etcd-version: ");

@@ -105,7 +105,7 @@ class CommandDocumentationTest {
 
         var result =
                 new Shell(directory.resolve("state"))
-                        .type(
+                        .run(
                                 WORD.matcher(example)
                                         .results()
                                         .skip(1)

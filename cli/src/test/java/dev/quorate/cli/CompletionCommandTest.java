@@ -92,7 +92,7 @@ class CompletionCommandTest {
     private static synchronized Path script(String shell) throws IOException {
         var script = directory.resolve("completion." + shell);
         if (!Files.exists(script)) {
-            var result = new Shell(directory.resolve("home")).type("completion", shell);
+            var result = new Shell(directory.resolve("home")).run("completion", shell);
             assertThat(result.exit()).isZero();
             Files.writeString(script, result.out());
         }

@@ -27,7 +27,7 @@ class ErrorHandlerTest {
     void accessDeniedNamesThePathAndIsNotInternal() {
         var denied = new AccessDeniedException("/store/dev/snapshots");
 
-        var error = Errors.explain(new UncheckedIOException(denied));
+        var error = Errors.toOperatorException(new UncheckedIOException(denied));
 
         assertThat(error.failure()).isEqualTo(Failure.HOST_ACCESS);
         assertThat(error.problem()).isEqualTo("permission denied: /store/dev/snapshots");

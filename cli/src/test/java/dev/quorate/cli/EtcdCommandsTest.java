@@ -42,7 +42,7 @@ public class EtcdCommandsTest {
         "2.3.8, 'is not supported'"
     })
     void invalidVersionIsAUsageErrorWithASuggestion(String version, String suggestion) {
-        var result = shell.type("etcd", "install", version);
+        var result = shell.run("etcd", "install", version);
 
         assertThat(result.exit()).isEqualTo(2);
         assertThat(result.err()).contains("VERSION: ", suggestion);
@@ -51,7 +51,7 @@ public class EtcdCommandsTest {
 
     @Test
     void refusesVersionWithDataLossBug() {
-        var result = shell.type("etcd", "install", "3.5.1");
+        var result = shell.run("etcd", "install", "3.5.1");
 
         assertThat(result.exit()).isEqualTo(6);
         assertThat(result.err()).contains("cannot install etcd 3.5.", "quorate etcd install 3.5.");
@@ -59,7 +59,7 @@ public class EtcdCommandsTest {
 
     @Test
     void sha256RequiresFrom() {
-        var result = shell.type("etcd", "install", "3.6.16", "--sha256", "00");
+        var result = shell.run("etcd", "install", "3.6.16", "--sha256", "00");
 
         assertThat(result.exit()).isEqualTo(2);
         assertThat(result.err()).contains("--sha256 requires --from");
@@ -69,9 +69,9 @@ public class EtcdCommandsTest {
     void importsADirectoryAndListsIt() throws IOException {
         var release = release("3.6.16");
 
-        var installed = shell.type("etcd", "install", "3.6.16", "--from", release.toString());
-        var listed = shell.type("etcd", "list");
-        var document = shell.type("etcd", "list", "-o", "json");
+        var installed = shell.run("etcd", "install", "3.6.16", "--from", release.toString());
+        var listed = shell.run("etcd", "list");
+        var document = shell.run("etcd", "list", "-o", "json");
 
         assertThat(installed.exit()).as(installed.err()).isZero();
         assertThat(installed.out()).contains("etcd 3.6.16 (imported: " + release);
@@ -83,13 +83,13 @@ public class EtcdCommandsTest {
 
     @Test
     void warnsAboutChangedBinary() throws IOException {
-        shell.type("etcd", "install", "3.6.16", "--from", release("3.6.16").toString());
+        shell.run("etcd", "install", "3.6.16", "--from", release("3.6.16").toString());
         try (var files = Files.walk(directory.resolve("cache"))) {
             var etcd = files.filter(file -> file.endsWith("etcd")).filter(Files::isRegularFile);
             Files.writeString(etcd.findFirst().orElseThrow(), "#!/bin/sh\necho other\n");
         }
 
-        var listed = shell.type("etcd", "list");
+        var listed = shell.run("etcd", "list");
 
         assertThat(listed.exit()).isEqualTo(3);
         assertThat(listed.out()).contains("changed");
@@ -99,7 +99,7 @@ public class EtcdCommandsTest {
     @Test
     void refusesImportWithWrongDigest() throws IOException {
         var result =
-                shell.type(
+                shell.run(
                         "etcd",
                         "install",
                         "3.6.16",
@@ -109,7 +109,7 @@ public class EtcdCommandsTest {
                         "0".repeat(64));
 
         assertThat(result.exit()).isEqualTo(13);
-        assertThat(shell.type("etcd", "list", "-o", "json").out()).contains("\"items\" : [ ]");
+        assertThat(shell.run("etcd", "list", "-o", "json").out()).contains("\"items\" : [ ]");
     }
 
     @Test

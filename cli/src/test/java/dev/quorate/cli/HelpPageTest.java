@@ -93,7 +93,7 @@ class HelpPageTest {
     }
 
     private String help(String line) {
-        var result = new Shell(directory).type(line.split(" "));
+        var result = new Shell(directory).run(line.split(" "));
         assertThat(result.exit()).as(result.err()).isZero();
         return result.out();
     }

@@ -38,7 +38,7 @@ public record Shell(Path home, InstantSource clock) {
     }
 
     /// Registers a single-member cluster without starting it.
-    public void found(String name) throws IOException {
+    public void register(String name) throws IOException {
         var spec =
                 new LocalClusterSpec(FreePorts.of(home), Set.of())
                         .create(name, 1, EtcdVersion.DEFAULT, home.resolve("data"));
@@ -47,7 +47,7 @@ public record Shell(Path home, InstantSource clock) {
         }
     }
 
-    public Result type(String... arguments) {
+    public Result run(String... arguments) {
         var out = new StringWriter();
         var err = new StringWriter();
         var exit =

@@ -60,7 +60,7 @@ class UsageErrorTest {
                 "no-such-noun"
             })
     void exitsWith2AndCreatesNothing(String line) {
-        var result = shell.type(line.split(" "));
+        var result = shell.run(line.split(" "));
 
         assertThat(result.exit()).isEqualTo(2);
         assertThat(result.out()).isEmpty();
@@ -73,14 +73,13 @@ class UsageErrorTest {
 
     @Test
     void suggestsSimilarCommand() {
-        assertThat(shell.type("cluster", "statsu").err()).contains("cluster status");
-        assertThat(shell.type("clsuter").err()).contains("cluster");
+        assertThat(shell.run("cluster", "statsu").err()).contains("cluster status");
+        assertThat(shell.run("clsuter").err()).contains("cluster");
     }
 
     @Test
     void suggestsSimilarOption() {
-        assertThat(shell.type("cluster", "destroy", "--conferm", "dev").err())
-                .contains("--confirm");
+        assertThat(shell.run("cluster", "destroy", "--conferm", "dev").err()).contains("--confirm");
     }
 
     @ParameterizedTest
@@ -91,9 +90,9 @@ class UsageErrorTest {
                 "-v member quarantine list -c nope"
             })
     void verbosePrintsStackTrace(String line) {
-        assertThat(shell.type(line.split(" ")).err())
+        assertThat(shell.run(line.split(" ")).err())
                 .contains("next:  quorate cluster list", "\tat dev.quorate.");
-        assertThat(shell.type("cluster", "status", "-c", "nope").err()).doesNotContain("\tat ");
+        assertThat(shell.run("cluster", "status", "-c", "nope").err()).doesNotContain("\tat ");
     }
 
     @ParameterizedTest
@@ -114,7 +113,7 @@ class UsageErrorTest {
                 "certs issue app"
             })
     void changesRequireClusterOption(String line) {
-        var result = shell.type(line.split(" "));
+        var result = shell.run(line.split(" "));
 
         assertThat(result.exit()).isEqualTo(2);
         assertThat(result.err()).contains("-c NAME");
@@ -142,7 +141,7 @@ class UsageErrorTest {
                 "etcdctl -c nope -- member list"
             })
     void unknownClusterExitsWith5(String line) {
-        var result = shell.type(line.split(" "));
+        var result = shell.run(line.split(" "));
 
         assertThat(result.exit()).isEqualTo(5);
         assertThat(result.err())
@@ -159,7 +158,7 @@ class UsageErrorTest {
                 "restore run -c dev --latest --as new --local 3 --etcd-version 3.5.1"
             })
     void rejectsEtcdVersionWithDataLossBug(String line) {
-        var result = shell.type(line.split(" "));
+        var result = shell.run(line.split(" "));
 
         assertThat(result.exit()).isEqualTo(2);
         assertThat(result.err()).contains("--etcd-version: a crash under load can leave");
@@ -167,7 +166,7 @@ class UsageErrorTest {
 
     @Test
     void createDryRunPrintsOneJsonDocument() {
-        var result = shell.type("cluster create dev --local 3 --dry-run -o json".split(" "));
+        var result = shell.run("cluster create dev --local 3 --dry-run -o json".split(" "));
 
         assertThat(document(result.out()))
                 .containsEntry("cluster", "dev")
@@ -184,7 +183,7 @@ class UsageErrorTest {
 
     @Test
     void errorIsPrintedAsJson() {
-        var result = shell.type("cluster", "status", "-c", "nope", "-o", "json");
+        var result = shell.run("cluster", "status", "-c", "nope", "-o", "json");
 
         assertThat(document(result.out()))
                 .containsEntry("kind", "Error")
@@ -209,7 +208,7 @@ class UsageErrorTest {
                   colour: red
                 """);
 
-        var result = shell.type("cluster", "create", "wrong", "-f", file.toString(), "-o", "json");
+        var result = shell.run("cluster", "create", "wrong", "-f", file.toString(), "-o", "json");
 
         assertThat(document(result.out()))
                 .containsEntry("code", "SPEC_INVALID")
@@ -235,7 +234,7 @@ class UsageErrorTest {
                 "cluster scale x -c dev -ojson"
             })
     void usageErrorIsPrintedAsJson(String line) {
-        var result = shell.type(line.split(" "));
+        var result = shell.run(line.split(" "));
 
         assertThat(result.exit()).isEqualTo(2);
         assertThat(document(result.out()))
@@ -247,7 +246,7 @@ class UsageErrorTest {
 
     @Test
     void suggestsClusterCreateWhenNoClusterExists() {
-        var result = shell.type("cluster", "status");
+        var result = shell.run("cluster", "status");
 
         assertThat(result.exit()).isEqualTo(5);
         assertThat(result.err()).contains("quorate cluster create");
@@ -255,7 +254,7 @@ class UsageErrorTest {
 
     @Test
     void listsNoItemsWhenNoClusterExists() {
-        var result = shell.type("cluster", "list", "-o", "json");
+        var result = shell.run("cluster", "list", "-o", "json");
 
         assertThat(result.exit()).isZero();
         assertThat(document(result.out())).containsKey("items");

@@ -12,7 +12,7 @@ class VersionCommandTest {
 
     @Test
     void printsQuorateAndJavaVersions() {
-        var result = new Shell(directory).type("version");
+        var result = new Shell(directory).run("version");
 
         assertThat(result.exit()).isZero();
         assertThat(result.out()).matches("(?s)quorate \\d+\\.\\d+\\.\\d+.*java +25.*");
@@ -20,7 +20,7 @@ class VersionCommandTest {
 
     @Test
     void printsJson() {
-        var result = new Shell(directory).type("version", "-o", "json");
+        var result = new Shell(directory).run("version", "-o", "json");
 
         assertThat(result.out()).contains("\"version\"", "\"java\"", "\"build\"");
     }

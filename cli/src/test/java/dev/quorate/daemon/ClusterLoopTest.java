@@ -18,7 +18,7 @@ class ClusterLoopTest {
     @Test
     void resumesAfterACommandTookTheClusterLock() throws Exception {
         expectOpenedAgain(() -> {
-            throw LockManager.overtaken();
+            throw LockManager.lockLost();
         });
     }
 
@@ -43,7 +43,7 @@ class ClusterLoopTest {
 
         assertThat(openings.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
 
-        loop.end();
+        loop.stop();
         thread.join();
     }
 
@@ -62,7 +62,7 @@ class ClusterLoopTest {
 
         assertThat(runs.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
 
-        task.end();
+        task.stop();
         thread.join();
     }
 }

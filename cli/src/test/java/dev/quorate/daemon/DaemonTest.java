@@ -43,7 +43,7 @@ class DaemonTest {
 
         Files.delete(inTheWay);
 
-        await(() -> state.watch().holder(Role.LEADER).isPresent());
+        await(() -> state.daemonLocks().holder(Role.LEADER).isPresent());
         assertThat(daemon.stop(Duration.ofSeconds(30))).isTrue();
         running.join();
     }

@@ -69,13 +69,13 @@ class JobDispatcherTest {
         Job snapshot =
                 _ -> {
                     taken.countDown();
-                    return Outcome.well("stored");
+                    return Outcome.succeeded("stored");
                 };
         var away = directory.resolve("away");
 
         try (var dispatcher = dispatcher(snapshot, InstantSource.system())) {
             Files.move(cluster.pki(), away);
-            dispatcher.begin(cluster);
+            dispatcher.add(cluster);
             Files.move(away, cluster.pki());
 
             DaemonTest.await(() -> {
@@ -92,13 +92,13 @@ class JobDispatcherTest {
         Job snapshot =
                 _ -> {
                     taken.countDown();
-                    return Outcome.well("stored");
+                    return Outcome.succeeded("stored");
                 };
         var daysAhead = new AtomicLong(35);
 
         try (var dispatcher =
                 dispatcher(snapshot, () -> Instant.now().plus(Duration.ofDays(daysAhead.get())))) {
-            dispatcher.begin(cluster);
+            dispatcher.add(cluster);
             daysAhead.set(0);
 
             DaemonTest.await(() -> {
@@ -120,7 +120,7 @@ class JobDispatcherTest {
 
         try (var dispatcher =
                 dispatcher(snapshot, () -> Instant.now().minus(Duration.ofHours(1)))) {
-            dispatcher.begin(cluster);
+            dispatcher.add(cluster);
 
             attempts.await();
         }

@@ -71,14 +71,14 @@ class LostClusterTest {
                 tail.event(false, new byte[] {1});
                 tail.end(Instant.EPOCH, Instant.EPOCH);
             }
-            return tail.seal(
+            return tail.finish(
                     spool,
-                    new ActiveSegment.Surroundings(AuthState.UNKNOWN, List.of()),
+                    new ActiveSegment.FooterData(AuthState.UNKNOWN, List.of()),
                     cluster.pki().signer());
         }
     }
 
-    private ArchiveLoop archiveLoop(ClusterReconciler.Watch watch) {
+    private ArchiveLoop archiveLoop(ClusterReconciler.Supervisor watch) {
         return new ArchiveLoop(new AutomationService(home, watch, JOBS, CLOCK), cluster.state());
     }
 
@@ -106,7 +106,7 @@ class LostClusterTest {
     private void expectStored() throws Exception {
         DaemonTest.await(() -> SpoolState.of(cluster.state()).segments() == 0);
         try (var opened = ClusterStore.open(home, cluster)) {
-            assertThat(opened.log(cluster).catalogue().segments())
+            assertThat(opened.log(cluster).catalog().segments())
                     .extracting(Entry::last)
                     .containsExactly(4L);
         }
@@ -120,7 +120,7 @@ class LostClusterTest {
 
         expectStored();
 
-        loop.end();
+        loop.stop();
         thread.join();
     }
 
@@ -142,7 +142,7 @@ class LostClusterTest {
 
         expectStored();
 
-        loop.end();
+        loop.stop();
         thread.join();
     }
 
@@ -168,9 +168,9 @@ class LostClusterTest {
         archiveLoop(new ActiveDaemon()).run();
 
         try (var opened = ClusterStore.open(home, cluster)) {
-            var log = opened.log(cluster).catalogue();
+            var log = opened.log(cluster).catalog();
             assertThat(log.segments()).extracting(Entry::last).containsExactly(7L);
-            assertThat(log.cutOff(_ -> ChainKey.NONE)).isEmpty();
+            assertThat(log.runsMissingStart(_ -> ChainKey.NONE)).isEmpty();
         }
     }
 
@@ -203,7 +203,7 @@ class LostClusterTest {
                         Map.of(),
                         Instant.EPOCH);
         try (var opened = ClusterStore.open(home, cluster)) {
-            opened.backups().claim(manifest, cluster.pki().signer());
+            opened.repository().claim(manifest, cluster.pki().signer());
         }
     }
 
@@ -225,7 +225,7 @@ class LostClusterTest {
     }
 
     private Optional<ReconcileStatus> decision(String code) throws IOException {
-        return cluster.state().watchNote().filter(decision -> decision.code().equals(code));
+        return cluster.state().reconcileStatus().filter(decision -> decision.code().equals(code));
     }
 
     private interface Expectation {
@@ -242,7 +242,7 @@ class LostClusterTest {
         thread.join();
     }
 
-    static class ActiveDaemon implements ClusterReconciler.Watch {
+    static class ActiveDaemon implements ClusterReconciler.Supervisor {
         @Override
         public void check() {}
 

@@ -26,7 +26,7 @@ class MetricsListenerTest {
     void failsWithARemedyIfTheRequestedPortIsInUse() throws IOException {
         try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 var port = new MetricsListener(at(taken.getLocalPort(), true), metrics)) {
-            assertThatThrownBy(port::begin)
+            assertThatThrownBy(port::start)
                     .isInstanceOfSatisfying(
                             OperatorException.class,
                             refused -> {
@@ -44,12 +44,12 @@ class MetricsListenerTest {
         var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         var number = taken.getLocalPort();
         try (var port = new MetricsListener(at(number, false), metrics)) {
-            port.begin();
+            port.start();
             taken.close();
-            port.tryAgain();
+            port.retry();
             assertThat(serves(number)).as("before the retry interval has passed").isFalse();
 
-            port.tryAgain(System.nanoTime() + 6_000_000_000L);
+            port.retry(System.nanoTime() + 6_000_000_000L);
             assertThat(serves(number)).isTrue();
         }
         assertThat(serves(number)).as("after closing").isFalse();
@@ -64,8 +64,8 @@ class MetricsListenerTest {
                     return MetricsServer.open(address, metrics);
                 };
         try (var port = new MetricsListener(new ListenAddress.Off(), opener)) {
-            port.begin();
-            port.tryAgain(System.nanoTime() + 6_000_000_000L);
+            port.start();
+            port.retry(System.nanoTime() + 6_000_000_000L);
         }
         assertThat(attempts).isEmpty();
     }

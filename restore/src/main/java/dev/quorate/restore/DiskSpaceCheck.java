@@ -21,20 +21,20 @@ import java.util.Objects;
 public record DiskSpaceCheck(long bytes, Path file, List<Path> members) {
     /// etcd preallocates 64 MB for each WAL segment and keeps the next one ready
     /// (`server/storage/wal/wal.go`, SegmentSizeBytes; `file_pipeline.go`).
-    private static final long LOG_BYTES = 2 * 64_000_000L;
+    private static final long WAL_BYTES = 2 * 64_000_000L;
 
     /// Returns the space needed for the rebuilt snapshot and the data directories of the members.
     public static long bytesFor(long bytes, int members) {
-        return bytes + members * (bytes + LOG_BYTES);
+        return bytes + members * (bytes + WAL_BYTES);
     }
 
     private record Part(Path place, long bytes) {}
 
     /// @throws OperatorException if a file system has too little space for everything written to it
-    void requireRoom() throws IOException {
+    void requireSpace() throws IOException {
         var parts = new ArrayList<Part>();
         parts.add(new Part(existing(file), bytes));
-        members.forEach(member -> parts.add(new Part(existing(member), bytes + LOG_BYTES)));
+        members.forEach(member -> parts.add(new Part(existing(member), bytes + WAL_BYTES)));
         var disks = new HashMap<FileStore, List<Part>>();
         for (var part : parts) {
             disks.computeIfAbsent(Files.getFileStore(part.place()), _ -> new ArrayList<>())
@@ -42,7 +42,7 @@ public record DiskSpaceCheck(long bytes, Path file, List<Path> members) {
         }
         for (var together : disks.values()) {
             new ScratchDirectory(together.getFirst().place())
-                    .require(together.stream().mapToLong(Part::bytes).sum());
+                    .requireSpace(together.stream().mapToLong(Part::bytes).sum());
         }
     }
 

@@ -32,11 +32,12 @@ public record RelatedClusters(List<FileClusterState> clusters) {
     private record Link(String name, String from) {}
 
     /// @param cluster the cluster name, which need not exist in the state directory
-    public static RelatedClusters of(StateDirectory home, String cluster) throws IOException {
+    public static RelatedClusters of(StateDirectory stateDirectory, String cluster)
+            throws IOException {
         var known = new ArrayList<FileClusterState>();
-        for (var name : home.clusters()) {
-            home.cluster(name).ifPresent(known::add);
-            known.addAll(home.retired(name));
+        for (var name : stateDirectory.clusters()) {
+            stateDirectory.cluster(name).ifPresent(known::add);
+            known.addAll(stateDirectory.retired(name));
         }
         var links = new ArrayList<Link>();
         for (var each : known) {

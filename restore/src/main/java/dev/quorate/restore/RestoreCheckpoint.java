@@ -33,22 +33,22 @@ public record RestoreCheckpoint(
     private static final int FORMAT = 1;
 
     static RestoreCheckpoint of(RestorePlan plan, String origin) {
-        var choice = plan.choice();
+        var point = plan.point();
         return new RestoreCheckpoint(
                 FORMAT,
-                choice.target().kind(),
-                choice.target().requested(),
+                point.target().kind(),
+                point.target().requested(),
                 origin,
-                choice.route().base().id().toString(),
-                choice.lineage().text(),
-                choice.revision(),
-                plan.shape().bump() instanceof RevisionBump.To(var served) ? served : 0,
-                plan.shape().historyKept(),
+                point.chain().base().id().toString(),
+                point.lineage().text(),
+                point.revision(),
+                plan.options().bump() instanceof RevisionBump.To(var served) ? served : 0,
+                plan.options().historyKept(),
                 Optional.empty());
     }
 
     /// Returns a copy with the backup and leases actually used, which may differ from the plan.
-    RestoreCheckpoint placing(BackupId snapshot, ArchivedLeases found) {
+    RestoreCheckpoint withInputs(BackupId snapshot, ArchivedLeases found) {
         return new RestoreCheckpoint(
                 format,
                 kind,
@@ -64,7 +64,7 @@ public record RestoreCheckpoint(
 
     /// Returns a copy that fixes only the revision. Until data is fetched, a rerun may use another
     /// backup or ask for another target.
-    RestoreCheckpoint momentAlone() {
+    RestoreCheckpoint revisionOnly() {
         return new RestoreCheckpoint(
                 format,
                 kind,
@@ -79,17 +79,17 @@ public record RestoreCheckpoint(
     }
 
     /// Returns whether members may already have data, so that no other data may be installed.
-    public boolean binds() {
+    public boolean isFinal() {
         return !base.isEmpty();
     }
 
     /// Returns whether the checkpoint is for the same target, as the user typed it.
-    public boolean asks(RestoreTarget target) {
+    public boolean hasTarget(RestoreTarget target) {
         return kind.equals(target.kind()) && requested.equals(target.requested());
     }
 
     /// Returns whether the source is the named cluster.
-    public boolean from(String cluster) {
+    public boolean hasSource(String cluster) {
         return origin.startsWith(cluster + "/");
     }
 
@@ -97,10 +97,10 @@ public record RestoreCheckpoint(
         if (served > 0) {
             return new RevisionBump.To(served);
         }
-        return historyKept ? RevisionBump.historyKept() : RevisionBump.leftOut();
+        return historyKept ? RevisionBump.historyKept() : RevisionBump.disabled();
     }
 
-    boolean saysTheSameAs(RestorePlan plan) {
+    boolean matches(RestorePlan plan) {
         var other = of(plan, origin);
         return base.equals(other.base)
                 && lineage.equals(other.lineage)
@@ -110,21 +110,21 @@ public record RestoreCheckpoint(
     }
 
     /// Reads the checkpoint; empty if the restore has not written one yet.
-    public static Optional<RestoreCheckpoint> read(FileClusterState home) throws IOException {
-        return file(home)
+    public static Optional<RestoreCheckpoint> read(FileClusterState state) throws IOException {
+        return file(state)
                 .read(
                         "restore the file from a copy, or destroy the unfinished cluster and"
                                 + " restore again");
     }
 
-    void write(FileClusterState home) throws IOException {
+    void write(FileClusterState state) throws IOException {
 
-        file(home).createDirectory().write(this);
+        file(state).createDirectory().write(this);
     }
 
-    private static RecordFile<RestoreCheckpoint> file(FileClusterState home) {
+    private static RecordFile<RestoreCheckpoint> file(FileClusterState state) {
         return new RecordFile<>(
-                home.directory().resolve("records").resolve("restore.json"),
+                state.directory().resolve("records").resolve("restore.json"),
                 RestoreCheckpoint.class);
     }
 }

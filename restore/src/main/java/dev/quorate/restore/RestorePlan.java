@@ -8,50 +8,50 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Describes what a restore will do, before anything is changed.
-public record RestorePlan(RestorePoint choice, RebuildOptions shape) {
+public record RestorePlan(RestorePoint point, RebuildOptions options) {
     /// Returns the warnings to show before any restore.
-    public List<String> caveats() {
-        var caveats = new ArrayList<>(choice.caveats());
-        choice.route()
+    public List<String> warnings() {
+        var warnings = new ArrayList<>(point.warnings());
+        point.chain()
                 .base()
                 .manifest()
-                .seal()
+                .encryption()
                 .ifPresent(seal ->
-                        caveats.add(
+                        warnings.add(
                                 "The backup is encrypted for %s. Restoring it requires --identity FILE."
                                         .formatted(String.join(", ", seal.recipients()))));
-        switch (shape.bump()) {
+        switch (options.bump()) {
             case RevisionBump.To(var served) ->
-                    caveats.add(
+                    warnings.add(
                             "The revision is bumped to %d and older revisions are marked compacted, so watchers relist."
                                     .formatted(served));
             case RevisionBump.None(var reason) ->
-                    caveats.add("Revisions are not bumped " + reason + ".");
+                    warnings.add("Revisions are not bumped " + reason + ".");
         }
-        caveats.add(
-                shape.historyKept()
+        warnings.add(
+                options.historyKept()
                         ? "History is preserved: older revisions stay readable, and etcd starts"
                                 + " more slowly."
                         : "History is dropped: only the restored revision is readable.");
-        caveats.add("Lease TTLs restart. Unknown TTLs default to 1h.");
-        return caveats;
+        warnings.add("Lease TTLs restart. Unknown TTLs default to 1h.");
+        return warnings;
     }
 
     /// Returns the additional warnings for a restore into a new cluster.
     ///
-    /// @param ownAuthorities whether the cluster gets new CAs
-    public List<String> clusterCaveats(boolean ownAuthorities) {
-        var caveats = new ArrayList<String>();
-        if (ownAuthorities) {
-            caveats.add(
+    /// @param newCas whether the cluster gets new CAs
+    public List<String> clusterWarnings(boolean newCas) {
+        var warnings = new ArrayList<String>();
+        if (newCas) {
+            warnings.add(
                     "The cluster gets new CAs: clients need the new CA certificate and a new client"
                             + " certificate.");
         }
-        if (choice.route().base().manifest().auth().enabled()) {
-            caveats.add(
+        if (point.chain().base().manifest().auth().enabled()) {
+            warnings.add(
                     "Verification requires user quorate with role root in the backup. Client"
                             + " passwords are unchanged.");
         }
-        return caveats;
+        return warnings;
     }
 }

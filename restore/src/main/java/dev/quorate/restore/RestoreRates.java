@@ -30,7 +30,7 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
     private static final String START = "start";
     private static final String VERIFY = "verify";
 
-    private static final Map<String, PhaseRate> GUESSES =
+    private static final Map<String, PhaseRate> DEFAULTS =
             Map.of(
                     FETCH, PhaseRate.guess(0.2, 100 * MEGABYTE),
                     REBUILD, PhaseRate.guess(0.5, 100 * MEGABYTE),
@@ -51,10 +51,10 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
     /// Reads the rates. A missing or unreadable file yields the defaults and never blocks a
     /// restore.
     ///
-    /// @param home the state directory
-    public static RestoreRates read(Path home) {
+    /// @param stateRoot the state directory
+    public static RestoreRates read(Path stateRoot) {
         try {
-            return file(home).read().orElseGet(() -> new RestoreRates(FORMAT, Map.of()));
+            return file(stateRoot).read().orElseGet(() -> new RestoreRates(FORMAT, Map.of()));
         } catch (IOException _) {
             return new RestoreRates(FORMAT, Map.of());
         }
@@ -62,64 +62,64 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
 
     /// Saves the rates if the state directory is writable. A failure, such as a full disk, does not
     /// fail the restore.
-    public void write(Path home) {
-        try (var _ = StateDirectory.open(home).lock()) {
-            file(home).write(this);
+    public void write(Path stateRoot) {
+        try (var _ = StateDirectory.open(stateRoot).lock()) {
+            file(stateRoot).write(this);
         } catch (IOException | OperatorException refused) {
             LOG.atDebug().setCause(refused).log("cannot save restore rates");
         }
     }
 
-    private static RecordFile<RestoreRates> file(Path home) {
-        return new RecordFile<>(home.resolve("restore-rates.json"), RestoreRates.class);
+    private static RecordFile<RestoreRates> file(Path stateRoot) {
+        return new RecordFile<>(stateRoot.resolve("restore-rates.json"), RestoreRates.class);
     }
 
     /// @param store the address of the backup store
     /// @param members 0 for a restore to a file
-    public Estimate estimate(RestoreChain route, String store, int members) {
-        long raw = route.rawBytes();
+    public Estimate estimate(RestoreChain chain, String store, int members) {
+        long raw = chain.rawBytes();
         var fetch = rate(FETCH, store);
         var rebuild = rate(REBUILD, "");
-        boolean known = fetch.measured(route.storedBytes()) && rebuild.measured(raw);
+        boolean known = fetch.measured(chain.storedBytes()) && rebuild.measured(raw);
         if (members == 0) {
             return new Estimate(
                     new Phases(
-                            fetch.estimate(route.storedBytes()),
+                            fetch.estimate(chain.storedBytes()),
                             rebuild.estimate(raw),
                             Duration.ZERO,
                             Duration.ZERO,
                             Duration.ZERO),
                     !known);
         }
-        var place = rate(INSTALL, "");
+        var install = rate(INSTALL, "");
         var start = rate(START, "");
-        var prove = rate(VERIFY, "");
+        var verify = rate(VERIFY, "");
         return new Estimate(
                 new Phases(
-                        fetch.estimate(route.storedBytes()),
+                        fetch.estimate(chain.storedBytes()),
                         rebuild.estimate(raw),
-                        place.estimate(raw).multipliedBy(members),
+                        install.estimate(raw).multipliedBy(members),
                         start.estimate(raw),
-                        prove.estimate(raw)),
-                !known || !place.measured(raw) || !start.measured(raw) || !prove.measured(raw));
+                        verify.estimate(raw)),
+                !known || !install.measured(raw) || !start.measured(raw) || !verify.measured(raw));
     }
 
     /// Returns the rates updated with the durations of one restore.
-    public RestoreRates learn(RestoreChain route, String store, int members, Phases took) {
-        long raw = route.rawBytes();
+    public RestoreRates learn(RestoreChain chain, String store, int members, Phases took) {
+        long raw = chain.rawBytes();
         var learned = new TreeMap<>(phases);
-        learned.put(FETCH + store, rate(FETCH, store).learn(route.storedBytes(), took.fetch()));
+        learned.put(FETCH + store, rate(FETCH, store).learn(chain.storedBytes(), took.fetch()));
         learned.put(REBUILD, rate(REBUILD, "").learn(raw, took.rebuild()));
         if (members > 0) {
-            learned.put(INSTALL, rate(INSTALL, "").learn(raw, took.place().dividedBy(members)));
+            learned.put(INSTALL, rate(INSTALL, "").learn(raw, took.install().dividedBy(members)));
             learned.put(START, rate(START, "").learn(raw, took.start()));
-            learned.put(VERIFY, rate(VERIFY, "").learn(raw, took.prove()));
+            learned.put(VERIFY, rate(VERIFY, "").learn(raw, took.verify()));
         }
         return new RestoreRates(FORMAT, learned);
     }
 
     private PhaseRate rate(String phase, String store) {
         var known = phases.get(phase + store);
-        return known == null ? Objects.requireNonNull(GUESSES.get(phase), phase) : known;
+        return known == null ? Objects.requireNonNull(DEFAULTS.get(phase), phase) : known;
     }
 }

@@ -11,6 +11,6 @@ public record RestoreReport(
         String cluster,
         String lineage,
         int members,
-        RebuiltSnapshot store,
-        RestoreVerification proof,
+        RebuiltSnapshot snapshot,
+        RestoreVerification verification,
         Phases phases) {}

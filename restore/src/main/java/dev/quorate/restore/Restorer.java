@@ -36,26 +36,26 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 
 /// Restores a point in time into a new cluster. After an interruption, the same call resumes.
-public record Restorer(RestoreSource archive, RestorePlan plan, InstantSource clock, Tools tools) {
+public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clock, Tools tools) {
     /// The parts that need real etcd programs, which tests replace.
     ///
     /// @param writer creates member data directories from a snapshot
     public record Tools(
             BiFunction<EtcdBinaries, Path, RestoredData> writer,
-            BiFunction<String, RebuildResult, RestoreVerifier> prover) {
+            BiFunction<String, RebuildResult, RestoreVerifier> verifier) {
         static final Tools OFFICIAL = new Tools(EtcdutlRestore::new, RestoreVerifier::new);
     }
 
-    public Restorer(RestoreSource archive, RestorePlan plan, InstantSource clock) {
-        this(archive, plan, clock, Tools.OFFICIAL);
+    public Restorer(RestoreSource source, RestorePlan plan, InstantSource clock) {
+        this(source, plan, clock, Tools.OFFICIAL);
     }
 
     /// Returns the origin to store in the record of the restored cluster.
     public static String origin(RestorePlan plan) {
         return new LineageOrigin(
-                        plan.choice().route().base().manifest().cluster(),
-                        plan.choice().lineage(),
-                        plan.choice().revision())
+                        plan.point().chain().base().manifest().cluster(),
+                        plan.point().lineage(),
+                        plan.point().revision())
                 .toString();
     }
 
@@ -64,38 +64,38 @@ public record Restorer(RestoreSource archive, RestorePlan plan, InstantSource cl
             Cluster cluster,
             EtcdBinaries binaries,
             String command,
-            String person,
+            String user,
             Duration timeout,
             OperationListener steps,
             TransferListener transfer)
             throws IOException, InterruptedException {
-        try (var hold = cluster.lock(Role.OPERATION, command, person)) {
-            refuseOther(cluster);
+        try (var lock = cluster.lock(Role.OPERATION, command, user)) {
+            requireSameRestore(cluster);
             var placements = ClusterRegistry.placements(cluster.spec());
             var scratch = ScratchDirectory.at(cluster.state().scratch());
             // Once one member has its data, all others must get the same.
             var parts =
-                    cluster.begun()
-                            ? archive.goneOnWith(
+                    cluster.hasSteps()
+                            ? source.resuming(
                                     RestoreCheckpoint.read(cluster.state())
                                             .flatMap(RestoreCheckpoint::leases))
-                            : archive;
+                            : source;
             var rebuilding = new SnapshotRebuilder(parts, plan, clock);
-            var file = scratch.file();
+            var file = scratch.newFile();
             var tool = tools.writer().apply(binaries, file);
             // Files left by a killed run must not count against the free space.
-            forget(tool, cluster.spec(), placements);
-            copies(cluster.spec(), placements, scratch, rebuilding.bytesMax()).requireRoom();
-            rebuilding.requireRoom(scratch, scratch);
+            cleanUp(tool, cluster.spec(), placements);
+            copies(cluster.spec(), placements, scratch, rebuilding.bytesMax()).requireSpace();
+            rebuilding.requireSpace(scratch, scratch);
             // On a rerun, now-15m would mean another point in time. Targets without a time are
             // resolved again, because the archive may have grown.
-            if (plan.choice().target().timed() && binding(cluster).isEmpty()) {
-                RestoreCheckpoint.of(plan, origin(plan)).momentAlone().write(cluster.state());
+            if (plan.point().target().timed() && finalCheckpoint(cluster).isEmpty()) {
+                RestoreCheckpoint.of(plan, origin(plan)).revisionOnly().write(cluster.state());
             }
             try {
-                var rebuilt = rebuilding.to(file, scratch, scratch, transfer);
-                hold.check();
-                decide(cluster, rebuilt.store());
+                var rebuilt = rebuilding.writeTo(file, scratch, scratch, transfer);
+                lock.check();
+                writeCheckpoint(cluster, rebuilt.snapshot());
                 var record = cluster.record();
                 var began = clock.instant();
                 var report =
@@ -103,37 +103,40 @@ public record Restorer(RestoreSource archive, RestorePlan plan, InstantSource cl
                                 new Cluster.Request(
                                         new Intent.Restore(record.incarnation(), placements),
                                         command,
-                                        person,
+                                        user,
                                         timeout),
-                                hold,
+                                lock,
                                 binaries,
                                 Optional.of(tool),
                                 steps);
-                var founded = clock.instant();
-                var source = plan.choice().route().base().manifest().clusterId();
-                var proof = tools.prover().apply(source, rebuilt.store().rebuilt()).prove(cluster);
-                var proven = clock.instant();
+                var started = clock.instant();
+                var source = plan.point().chain().base().manifest().clusterId();
+                var verification =
+                        tools.verifier()
+                                .apply(source, rebuilt.snapshot().rebuilt())
+                                .verify(cluster);
+                var verified = clock.instant();
                 // Clean up first: a rerun gets here only while the cluster is still bootstrapping.
-                forget(tool, cluster.spec(), placements);
+                cleanUp(tool, cluster.spec(), placements);
                 cluster.state().write(record.in(State.ACTIVE));
-                var placing = report.placing();
+                var placing = report.installTime();
                 return new RestoreReport(
                         cluster.name(),
-                        LineageId.of(proof.clusterId(), record.incarnation()).text(),
+                        LineageId.of(verification.clusterId(), record.incarnation()).text(),
                         cluster.spec().members(),
-                        rebuilt.store(),
-                        proof,
+                        rebuilt.snapshot(),
+                        verification,
                         new Phases(
                                 rebuilt.fetch(),
                                 rebuilt.rebuild(),
                                 placing,
-                                Duration.between(began, founded).minus(placing),
-                                Duration.between(founded, proven)));
+                                Duration.between(began, started).minus(placing),
+                                Duration.between(started, verified)));
             } catch (OperatorException | IOException failed) {
                 try {
                     // Partial files can be as large as the database, on a disk that others use too.
-                    hold.check();
-                    forget(tool, cluster.spec(), placements);
+                    lock.check();
+                    cleanUp(tool, cluster.spec(), placements);
                 } catch (OperatorException | IOException left) {
                     failed.addSuppressed(left);
                 }
@@ -146,19 +149,19 @@ public record Restorer(RestoreSource archive, RestorePlan plan, InstantSource cl
 
     /// Removes the partial files of a killed restore when its cluster is destroyed. They can be as
     /// large as the database, and no record lists them. The caller must hold the cluster lock.
-    public static void giveUp(Cluster cluster, EtcdBinaries binaries)
+    public static void removePartialFiles(Cluster cluster, EtcdBinaries binaries)
             throws IOException, InterruptedException {
         var scratch = ScratchDirectory.at(cluster.state().scratch());
-        forget(
-                new EtcdutlRestore(binaries, scratch.file()),
+        cleanUp(
+                new EtcdutlRestore(binaries, scratch.newFile()),
                 cluster.spec(),
                 ClusterRegistry.placements(cluster.spec()));
     }
 
-    private static void forget(RestoredData tool, ClusterSpec spec, List<Placement> placements)
+    private static void cleanUp(RestoredData tool, ClusterSpec spec, List<Placement> placements)
             throws IOException, InterruptedException {
         for (var placement : placements) {
-            tool.forget(
+            tool.delete(
                     placement.member(),
                     RestoredData.near(spec.host(placement.host()).orElseThrow()));
         }
@@ -178,10 +181,10 @@ public record Restorer(RestoreSource archive, RestorePlan plan, InstantSource cl
         return new DiskSpaceCheck(bytes, scratch.directory(), places);
     }
 
-    private void refuseOther(Cluster cluster) throws IOException {
+    private void requireSameRestore(Cluster cluster) throws IOException {
         var record = cluster.record();
         if (record.origin().isEmpty()
-                || binding(cluster).filter(known -> !known.saysTheSameAs(plan)).isPresent()) {
+                || finalCheckpoint(cluster).filter(known -> !known.matches(plan)).isPresent()) {
             throw new OperatorException(
                     Failure.REFUSED,
                     ErrorCode.OTHER_RESTORE_PENDING,
@@ -200,17 +203,17 @@ public record Restorer(RestoreSource archive, RestorePlan plan, InstantSource cl
     /// Writes the checkpoint that makes every later run install the same data. It is written only
     /// now so that, if the fetched data is corrupt, the user can still choose another target and
     /// `--latest` still means the latest.
-    private void decide(Cluster cluster, RebuiltSnapshot store) throws IOException {
-        if (binding(cluster).isEmpty()) {
+    private void writeCheckpoint(Cluster cluster, RebuiltSnapshot store) throws IOException {
+        if (finalCheckpoint(cluster).isEmpty()) {
             cluster.state().write(from(cluster.record(), origin(plan)));
         }
         RestoreCheckpoint.of(plan, origin(plan))
-                .placing(store.route().base().id(), store.leases())
+                .withInputs(store.chain().base().id(), store.leases())
                 .write(cluster.state());
     }
 
-    private static Optional<RestoreCheckpoint> binding(Cluster cluster) throws IOException {
-        return RestoreCheckpoint.read(cluster.state()).filter(RestoreCheckpoint::binds);
+    private static Optional<RestoreCheckpoint> finalCheckpoint(Cluster cluster) throws IOException {
+        return RestoreCheckpoint.read(cluster.state()).filter(RestoreCheckpoint::isFinal);
     }
 
     private static ClusterRecord from(ClusterRecord record, String origin) {

@@ -14,48 +14,48 @@ import java.time.InstantSource;
 
 /// Fetches the inputs of a plan and writes the snapshot file. This is all of a restore to a file,
 /// and the first half of a restore into a cluster.
-public record SnapshotRebuilder(RestoreSource archive, RestorePlan plan, InstantSource clock) {
+public record SnapshotRebuilder(RestoreSource source, RestorePlan plan, InstantSource clock) {
     /// Allows for overhead and for pages that are not full.
     private static final double SPARE = 1.2;
 
     /// The rebuilt snapshot and the durations of both phases.
-    public record Result(RebuiltSnapshot store, Duration fetch, Duration rebuild) {}
+    public record Result(RebuiltSnapshot snapshot, Duration fetch, Duration rebuild) {}
 
     /// Returns an upper bound for the size of the file.
     public long bytesMax() {
-        return (long) (plan.choice().route().rawBytes() * SPARE);
+        return (long) (plan.point().chain().rawBytes() * SPARE);
     }
 
     /// @throws dev.quorate.OperatorException if there is too little space for the inputs and the
     ///   output
-    void requireRoom(ScratchDirectory materials, ScratchDirectory output) throws IOException {
+    void requireSpace(ScratchDirectory inputs, ScratchDirectory output) throws IOException {
         long bytes = bytesMax();
         boolean together =
-                Files.getFileStore(materials.directory())
+                Files.getFileStore(inputs.directory())
                         .equals(Files.getFileStore(output.directory()));
-        materials.require(together ? 2 * bytes : bytes);
-        output.require(bytes);
+        inputs.requireSpace(together ? 2 * bytes : bytes);
+        output.requireSpace(bytes);
     }
 
     /// Writes the file and removes all temporary files.
     ///
     /// @param target a file that does not exist, in a directory that does
-    /// @param materials the directory for the fetched snapshot and changes
+    /// @param inputs the directory for the fetched snapshot and changes
     /// @param output the directory of the target
-    public Result to(
+    public Result writeTo(
             Path target,
-            ScratchDirectory materials,
+            ScratchDirectory inputs,
             ScratchDirectory output,
             TransferListener listener)
             throws IOException, InterruptedException {
-        var route = plan.choice().route();
-        archive.backups().requireOpenable(route.base().manifest());
-        requireRoom(materials, output);
+        var chain = plan.point().chain();
+        source.backups().requireDecryptable(chain.base().manifest());
+        requireSpace(inputs, output);
         var began = clock.instant();
-        try (var fetched = StagedInputs.fetch(archive, route, materials, listener)) {
+        try (var fetched = StagedInputs.fetch(source, chain, inputs, listener)) {
             var there = clock.instant();
-            listener.begun("rebuilding revision " + route.revision(), 0);
-            var store = RebuiltSnapshot.write(fetched, plan.shape(), target);
+            listener.started("rebuilding revision " + chain.revision(), 0);
+            var store = RebuiltSnapshot.write(fetched, plan.options(), target);
             return new Result(
                     store,
                     Duration.between(began, there),

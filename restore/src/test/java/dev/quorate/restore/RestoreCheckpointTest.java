@@ -8,7 +8,7 @@ import dev.quorate.manager.state.file.FileClusterState;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.plan.Shelf;
+import dev.quorate.restore.plan.TestRepository;
 import dev.quorate.restore.rebuild.ArchivedLeases;
 import dev.quorate.restore.rebuild.RebuildOptions;
 import dev.quorate.restore.rebuild.RevisionBump;
@@ -29,13 +29,13 @@ class RestoreCheckpointTest {
 
     private RestorePlan plan(RestoreTarget target, long revision, RevisionBump bump)
             throws Exception {
-        try (var shelf = new Shelf(root)) {
+        try (var shelf = new TestRepository(root)) {
             var choice =
                     new RestorePoint(
                             target,
                             new RestoreChain(shelf.base(50), revision, List.of()),
                             Optional.empty(),
-                            new RestorePoint.Lost(revision, Optional.of(0L), false, List.of()),
+                            new RestorePoint.DataLoss(revision, Optional.of(0L), false, List.of()),
                             List.of(),
                             List.of());
             return new RestorePlan(
@@ -52,10 +52,10 @@ class RestoreCheckpointTest {
         RestoreCheckpoint.of(plan, "dev/x@40").write(home);
         var read = RestoreCheckpoint.read(home).orElseThrow();
 
-        assertThat(read.saysTheSameAs(plan)).isTrue();
+        assertThat(read.matches(plan)).isTrue();
         assertThat(read.bump()).isEqualTo(new RevisionBump.To(1_000_000_060));
-        assertThat(read.asks(new RestoreTarget.Latest())).isTrue();
-        assertThat(read.asks(new RestoreTarget.Revision(40))).isFalse();
+        assertThat(read.hasTarget(new RestoreTarget.Latest())).isTrue();
+        assertThat(read.hasTarget(new RestoreTarget.Revision(40))).isFalse();
     }
 
     /// After a merge with later segments, the archive may report different leases.
@@ -66,7 +66,7 @@ class RestoreCheckpointTest {
         var found = new ArchivedLeases(Map.of(7L, 60L, -8L, 90L), Set.of(-8L));
 
         RestoreCheckpoint.of(plan, "dev/x@40")
-                .placing(plan.choice().route().base().id(), found)
+                .withInputs(plan.point().chain().base().id(), found)
                 .write(home);
 
         assertThat(RestoreCheckpoint.read(home).flatMap(RestoreCheckpoint::leases)).contains(found);
@@ -76,11 +76,11 @@ class RestoreCheckpointTest {
     void doesNotMatchPlanWithAnotherBackup() throws Exception {
         var plan = plan(new RestoreTarget.Latest(), 40, RevisionBump.beyond(60));
         var decided = RestoreCheckpoint.of(plan, "dev/x@40");
-        var base = plan.choice().route().base().id();
+        var base = plan.point().chain().base().id();
 
         var other = new BackupId(base.takenAt(), 41);
-        assertThat(decided.placing(base, NO_LEASES).saysTheSameAs(plan)).isTrue();
-        assertThat(decided.placing(other, NO_LEASES).saysTheSameAs(plan)).isFalse();
+        assertThat(decided.withInputs(base, NO_LEASES).matches(plan)).isTrue();
+        assertThat(decided.withInputs(other, NO_LEASES).matches(plan)).isFalse();
     }
 
     @Test
@@ -88,8 +88,8 @@ class RestoreCheckpointTest {
         var latest = new RestoreTarget.Latest();
         var decided = RestoreCheckpoint.of(plan(latest, 40, RevisionBump.beyond(60)), "dev/x@40");
 
-        assertThat(decided.saysTheSameAs(plan(latest, 41, RevisionBump.beyond(60)))).isFalse();
-        assertThat(decided.saysTheSameAs(plan(latest, 40, RevisionBump.beyond(61)))).isFalse();
-        assertThat(decided.saysTheSameAs(plan(latest, 40, RevisionBump.leftOut()))).isFalse();
+        assertThat(decided.matches(plan(latest, 41, RevisionBump.beyond(60)))).isFalse();
+        assertThat(decided.matches(plan(latest, 40, RevisionBump.beyond(61)))).isFalse();
+        assertThat(decided.matches(plan(latest, 40, RevisionBump.disabled()))).isFalse();
     }
 }

@@ -6,7 +6,7 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.plan.Shelf;
+import dev.quorate.restore.plan.TestRepository;
 import dev.quorate.restore.rebuild.RebuildOptions;
 import dev.quorate.restore.rebuild.RevisionBump;
 
@@ -22,22 +22,24 @@ class RestorePlanTest {
 
     @Test
     void warnsAboutClientCertificatesOnlyWithNewCas() throws Exception {
-        try (var shelf = new Shelf(root)) {
+        try (var shelf = new TestRepository(root)) {
             var choice =
                     new RestorePoint(
                             new RestoreTarget.Latest(),
                             new RestoreChain(shelf.base(50), 50, List.of()),
                             Optional.empty(),
-                            new RestorePoint.Lost(50, Optional.of(0L), false, List.of()),
+                            new RestorePoint.DataLoss(50, Optional.of(0L), false, List.of()),
                             List.of(),
                             List.of());
             var plan =
                     new RestorePlan(
                             choice,
-                            new RebuildOptions(RevisionBump.leftOut(), false, EtcdVersion.DEFAULT));
+                            new RebuildOptions(
+                                    RevisionBump.disabled(), false, EtcdVersion.DEFAULT));
 
-            assertThat(plan.clusterCaveats(true)).anyMatch(note -> note.contains("clients need"));
-            assertThat(plan.clusterCaveats(false)).noneMatch(note -> note.contains("clients need"));
+            assertThat(plan.clusterWarnings(true)).anyMatch(note -> note.contains("clients need"));
+            assertThat(plan.clusterWarnings(false))
+                    .noneMatch(note -> note.contains("clients need"));
         }
     }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.catalog.DrillRecord.Phases;
 import dev.quorate.restore.plan.RestoreChain;
-import dev.quorate.restore.plan.Shelf;
+import dev.quorate.restore.plan.TestRepository;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,7 +28,7 @@ class RestoreRatesTest {
     @TempDir private Path root;
 
     private RestoreChain route() throws Exception {
-        try (var shelf = new Shelf(root)) {
+        try (var shelf = new TestRepository(root)) {
             return new RestoreChain(shelf.base(10), 10, List.of());
         }
     }
@@ -75,7 +75,7 @@ class RestoreRatesTest {
     void estimatesOnlyFetchAndRebuildForFile() throws Exception {
         var phases = new RestoreRates(1, Map.of()).estimate(route(), STORE, 0).phases();
 
-        assertThat(phases.place()).isZero();
+        assertThat(phases.install()).isZero();
         assertThat(phases.start()).isZero();
         assertThat(phases.total()).isEqualTo(phases.fetch().plus(phases.rebuild()));
     }

@@ -24,7 +24,7 @@ import dev.quorate.manager.state.file.StateDirectory;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.plan.Shelf;
+import dev.quorate.restore.plan.TestRepository;
 import dev.quorate.restore.rebuild.RebuildOptions;
 import dev.quorate.restore.rebuild.RestoreSource;
 import dev.quorate.restore.rebuild.RevisionBump;
@@ -52,7 +52,7 @@ class RestorerTest {
     private static final InstantSource CLOCK = InstantSource.system();
 
     @TempDir private Path root;
-    private Shelf shelf;
+    private TestRepository shelf;
     private Cluster cluster;
     private final List<String> forgotten = new ArrayList<>();
 
@@ -64,14 +64,14 @@ class RestorerTest {
         }
 
         @Override
-        public void forget(String member, Path near) {
+        public void delete(String member, Path near) {
             forgotten.add(member);
         }
     }
 
     @BeforeEach
     void prepare() throws IOException {
-        shelf = new Shelf(root);
+        shelf = new TestRepository(root);
         var spec =
                 new LocalClusterSpec((_, _) -> List.of(new PortPair(20_000, 21_000)), Set.of())
                         .create("again", 1, EtcdVersion.DEFAULT, root.resolve("data"));
@@ -92,15 +92,15 @@ class RestorerTest {
                         target,
                         new RestoreChain(base, 50, List.of()),
                         Optional.empty(),
-                        new RestorePoint.Lost(50, Optional.of(0L), false, List.of()),
+                        new RestorePoint.DataLoss(50, Optional.of(0L), false, List.of()),
                         List.of(),
                         List.of());
         return new RestorePlan(
-                choice, new RebuildOptions(RevisionBump.leftOut(), false, EtcdVersion.DEFAULT));
+                choice, new RebuildOptions(RevisionBump.disabled(), false, EtcdVersion.DEFAULT));
     }
 
     private static RestoreTarget.Time minutesAgo() {
-        return new RestoreTarget.Time(Shelf.received(50), "now-15m");
+        return new RestoreTarget.Time(TestRepository.received(50), "now-15m");
     }
 
     private void expectNoRoom() throws IOException {
@@ -130,7 +130,7 @@ class RestorerTest {
     }
 
     private RestoreSource archive() throws IOException {
-        return new RestoreSource(shelf.backups(), shelf.log(), shelf.log().catalogue());
+        return new RestoreSource(shelf.backups(), shelf.log(), shelf.log().catalog());
     }
 
     private EtcdBinaries binaries() {
@@ -151,7 +151,7 @@ class RestorerTest {
         var output = ScratchDirectory.at(root.resolve("output"));
 
         assertThatExceptionOfType(OperatorException.class)
-                .isThrownBy(() -> rebuilding.requireRoom(materials, output))
+                .isThrownBy(() -> rebuilding.requireSpace(materials, output))
                 .satisfies(
                         refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.SCRATCH_SPACE));
     }
@@ -179,7 +179,7 @@ class RestorerTest {
         expectDamaged(minutesAgo());
 
         assertThat(RestoreCheckpoint.read(cluster.state()))
-                .hasValueSatisfying(decided -> assertThat(decided.asks(minutesAgo())).isTrue())
+                .hasValueSatisfying(decided -> assertThat(decided.hasTarget(minutesAgo())).isTrue())
                 .map(RestoreCheckpoint::revision)
                 .contains(50L);
     }
@@ -191,7 +191,7 @@ class RestorerTest {
         expectDamaged(target);
 
         assertThat(RestoreCheckpoint.read(cluster.state()))
-                .hasValueSatisfying(decided -> assertThat(decided.asks(target)).isTrue());
+                .hasValueSatisfying(decided -> assertThat(decided.hasTarget(target)).isTrue());
     }
 
     /// The error message suggests this.

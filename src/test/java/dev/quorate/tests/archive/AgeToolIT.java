@@ -57,7 +57,7 @@ class AgeToolIT {
 
     private byte[] opened(String identity) throws IOException {
         try (var sealed = Files.newInputStream(root.resolve("sealed"));
-                var opened = AgeIdentities.read(root.resolve(identity)).open(sealed)) {
+                var opened = AgeIdentities.read(root.resolve(identity)).decrypt(sealed)) {
             return opened.readAllBytes();
         }
     }

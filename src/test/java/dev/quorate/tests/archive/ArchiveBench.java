@@ -28,7 +28,7 @@ import dev.quorate.manager.etcd.proto.KeyValue;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 
 import org.jspecify.annotations.Nullable;
 
@@ -54,7 +54,7 @@ final class ArchiveBench implements AutoCloseable {
     static final ArchiveSettings SETTINGS =
             ArchiveSettings.DEFAULT
                     .withFlush(Duration.ofMillis(200), 64 << 10)
-                    .withLooks(Duration.ofMillis(200), Duration.ofMinutes(10));
+                    .withPolling(Duration.ofMillis(200), Duration.ofMinutes(10));
 
     private static final Duration CALL = Duration.ofSeconds(5);
     private static final JsonMapper JSON = new JsonMapper();
@@ -92,7 +92,8 @@ final class ArchiveBench implements AutoCloseable {
         this.changes = changes;
         this.backups = BackupRepository.open(store, ArchiveSide.CLUSTER);
         this.log =
-                ChangeLog.open(store, ArchiveSide.CLUSTER, key.verifyingKey()).openedBy(identities);
+                ChangeLog.open(store, ArchiveSide.CLUSTER, key.verifyingKey())
+                        .withIdentities(identities);
         this.lineage = lineage;
     }
 
@@ -134,7 +135,7 @@ final class ArchiveBench implements AutoCloseable {
             throws Exception {
         var cluster =
                 EtcdProcesses.start(
-                        EtcdPrograms.of(version),
+                        EtcdTestBinaries.of(version),
                         Files.createDirectory(root.resolve("cluster")),
                         members,
                         flags);
@@ -268,11 +269,11 @@ final class ArchiveBench implements AutoCloseable {
     }
 
     LogCatalog catalogue() throws IOException {
-        return log.catalogue();
+        return log.catalog();
     }
 
     RecoveryWindow window() throws IOException {
-        return RecoveryWindow.of(backups.catalogue(), catalogue(), key.verifyingKey());
+        return RecoveryWindow.of(backups.catalog(), catalogue(), key.verifyingKey());
     }
 
     /// Every change after a revision as it is archived, by revision. They follow each other without

@@ -64,7 +64,7 @@ final class ArchiverProgram {
                         ArchiverProgram.class.getName(),
                         bench.root.toString(),
                         bench.lineage.text(),
-                        tls.authorities().toString(),
+                        tls.caBundle().toString(),
                         tls.certificate().toString(),
                         tls.key().toString()));
         bench.endpoints().forEach(endpoint -> command.add("" + endpoint.port()));

@@ -13,7 +13,7 @@ import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -57,7 +57,7 @@ class ContinuityIT {
                 var keys =
                         KeyValueClient.of(
                                 bench.endpoints(), bench.cluster.tls(), Duration.ofSeconds(5))) {
-            archiver.awaitState(State.FOLLOWING);
+            archiver.awaitState(State.STREAMING);
             var member = bench.cluster.member(1);
             for (int i = 0; i < 200; i++) {
                 keys.put("plain/" + i % 40, ("value " + i).getBytes(StandardCharsets.UTF_8));
@@ -78,7 +78,7 @@ class ContinuityIT {
             bench.expectReplayIsTheCluster(bench.lineage);
             expectLease(bench, Long.parseUnsignedLong(granted, 16), 3600);
             var window = bench.window();
-            assertThat(window.holes()).isEmpty();
+            assertThat(window.missing()).isEmpty();
             assertThat(window.ranges()).hasSize(1);
             assertThat(window.ranges().getFirst().last()).isEqualTo(bench.revision());
             await("the store to be current")
@@ -104,7 +104,7 @@ class ContinuityIT {
         try (var bench = ArchiveBench.start(root, VERSION, 3);
                 var archiver = bench.archiver();
                 var load = Load.later(bench)) {
-            archiver.awaitState(State.FOLLOWING);
+            archiver.awaitState(State.STREAMING);
             load.begin();
             for (int round = 0; round < 3; round++) {
                 var leader = bench.leader();
@@ -141,7 +141,7 @@ class ContinuityIT {
                             bench.side().through(overheard, bench::endpoints),
                             "spool",
                             ArchiveBench.SETTINGS);
-            archiver.awaitState(State.FOLLOWING);
+            archiver.awaitState(State.STREAMING);
             load.begin();
             awaitWrites(load);
             var store = root.resolve("store");
@@ -166,7 +166,7 @@ class ContinuityIT {
             bench.expectAll(load.acknowledged());
             bench.expectReplayIsTheCluster(bench.lineage);
             assertThat(archiver.status().gaps()).isEmpty();
-            assertThat(bench.window().holes()).isEmpty();
+            assertThat(bench.window().missing()).isEmpty();
         }
     }
 
@@ -216,7 +216,7 @@ class ContinuityIT {
     void twoArchiversOfOneRangeDoNotHarmEachOther() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 1);
                 var one = bench.archiver()) {
-            one.awaitState(State.FOLLOWING);
+            one.awaitState(State.STREAMING);
             var load = Load.on(bench, bench.endpoints());
             awaitWrites(load);
             var settings = ArchiveBench.SETTINGS.withFlush(Duration.ofMillis(350), 3 << 10);
@@ -232,7 +232,7 @@ class ContinuityIT {
 
             bench.expectAll(load.acknowledged());
             bench.expectReplayIsTheCluster(bench.lineage);
-            assertThat(bench.window().holes()).isEmpty();
+            assertThat(bench.window().missing()).isEmpty();
             assertThat(bench.window().ranges()).hasSize(1);
             assertThat(bench.catalogue().unusable()).isEmpty();
         }
@@ -244,7 +244,7 @@ class ContinuityIT {
     void putsARevisionTogetherThatEtcdSplits() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 1)) {
             try (var archiver = bench.archiver()) {
-                archiver.awaitState(State.FOLLOWING);
+                archiver.awaitState(State.STREAMING);
             }
             for (int i = 0; i < 10; i++) {
                 putLarge(bench, "large/" + i, MEBIBYTE);
@@ -260,8 +260,8 @@ class ContinuityIT {
 
             assertThat(overheard.splitRevisions()).isPositive();
             bench.expectReplayIsTheCluster(bench.lineage);
-            assertThat(bench.window().holes()).isEmpty();
-            assertThat(bench.backups.catalogue().backups()).hasSize(1);
+            assertThat(bench.window().missing()).isEmpty();
+            assertThat(bench.backups.catalog().backups()).hasSize(1);
         }
     }
 
@@ -296,7 +296,7 @@ class ContinuityIT {
                             bench.side().through(overheard, () -> List.of(relay.endpoint())),
                             "spool",
                             ArchiveBench.SETTINGS);
-            archiver.awaitState(State.FOLLOWING);
+            archiver.awaitState(State.STREAMING);
             load.begin();
             relay.cutAfterEverMore(700, 60_000);
             await("all cuts")
@@ -328,7 +328,7 @@ class ContinuityIT {
         try (var bench = ArchiveBench.start(root, VERSION, 1)) {
             var never = ArchiveBench.SETTINGS.withFlush(Duration.ofHours(1), 1 << 30);
             var archiver = bench.archiver("spool", never);
-            archiver.awaitState(State.FOLLOWING);
+            archiver.awaitState(State.STREAMING);
             try (var load = Load.on(bench, bench.endpoints())) {
                 awaitWrites(load);
                 load.stop();
@@ -339,7 +339,7 @@ class ContinuityIT {
                 bench.expectAll(load.acknowledged());
             }
             assertThat(archiver.status().spooledSegments()).isZero();
-            assertThat(archiver.status().state()).isEqualTo(State.ENDED);
+            assertThat(archiver.status().state()).isEqualTo(State.STOPPED);
             assertThat(bench.catalogue().segments()).hasSize(1);
         }
     }
@@ -349,12 +349,12 @@ class ContinuityIT {
         try (var bench = ArchiveBench.start(root, VERSION, 1);
                 var other =
                         EtcdProcesses.start(
-                                EtcdPrograms.of(VERSION),
+                                EtcdTestBinaries.of(VERSION),
                                 Files.createDirectory(root.resolve("other")),
                                 1);
                 var through = new GrpcWatchClient(other.tls())) {
             try (var first = bench.archiver()) {
-                first.awaitState(State.FOLLOWING);
+                first.awaitState(State.STREAMING);
             }
             var archiver =
                     bench.archiver(
@@ -365,7 +365,7 @@ class ContinuityIT {
 
             await("its end")
                     .atMost(ArchiveBench.DEADLINE)
-                    .until(() -> archiver.status().state() == State.ENDED);
+                    .until(() -> archiver.status().state() == State.STOPPED);
             assertThat(archiver.failure()).hasMessageContaining("the members report cluster ID");
         }
     }

@@ -82,8 +82,8 @@ class GapIT {
 
             bench.expectReplayIsTheCluster(bench.lineage);
             bench.expectAll(load.acknowledged());
-            assertThat(bench.window().holes()).isEmpty();
-            assertThat(bench.backups.catalogue().backups()).hasSize(1);
+            assertThat(bench.window().missing()).isEmpty();
+            assertThat(bench.backups.catalog().backups()).hasSize(1);
         }
     }
 
@@ -104,7 +104,7 @@ class GapIT {
                 } finally {
                     process.destroyForcibly();
                 }
-                assertThat(bench.window().holes()).as("after %d calls", calls).isEmpty();
+                assertThat(bench.window().missing()).as("after %d calls", calls).isEmpty();
                 assertThat(bench.catalogue().unusable()).as("after %d calls", calls).isEmpty();
             }
             try (var last = bench.archiver()) {
@@ -124,7 +124,7 @@ class GapIT {
     private static void expectEveryRevisionFromItsFirstSnapshotOn(ArchiveBench bench, Load load)
             throws Exception {
         var first =
-                bench.backups.catalogue().backups().stream()
+                bench.backups.catalog().backups().stream()
                         .mapToLong(backup -> backup.manifest().revision())
                         .min()
                         .orElseThrow();
@@ -148,7 +148,7 @@ class GapIT {
         try (var bench = ArchiveBench.start(root, VERSION, 1);
                 var load = Load.later(bench)) {
             var archiver = bench.archiver();
-            archiver.awaitState(State.FOLLOWING);
+            archiver.awaitState(State.STREAMING);
             load.begin();
             archiver.awaitArchived(10);
             takeStoreAway();
@@ -157,7 +157,7 @@ class GapIT {
                     .atMost(ArchiveBench.DEADLINE)
                     .until(() -> archiver.status().spooledSegments() > 3);
             assertThat(archiver.status().problem()).isPresent();
-            assertThat(archiver.status().deliveries().failures()).isPositive();
+            assertThat(archiver.status().uploads().failures()).isPositive();
             // Even one that is killed meanwhile leaves its spool to the next.
             archiver.interrupt();
             bringStoreBack();
@@ -178,7 +178,7 @@ class GapIT {
     void muchIsCaughtUpWithInLittleMemory() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 1)) {
             try (var first = bench.archiver()) {
-                first.awaitState(State.FOLLOWING);
+                first.awaitState(State.STREAMING);
             }
             var random = new Random(1);
             var value = new byte[1 << 20];
@@ -205,7 +205,7 @@ class GapIT {
             }
 
             // From the log, and not because another snapshot was taken.
-            assertThat(bench.backups.catalogue().backups()).hasSize(1);
+            assertThat(bench.backups.catalog().backups()).hasSize(1);
             assertThat(bench.window().ranges()).hasSize(1);
             assertThat(bench.window().find(bench.lineage, bench.revision())).isPresent();
         }
@@ -232,16 +232,16 @@ class GapIT {
             try (var bench = ArchiveBench.start(root, VERSION, 1, store);
                     var load = Load.later(bench)) {
                 var archiver = bench.archiver();
-                archiver.awaitState(State.FOLLOWING);
+                archiver.awaitState(State.STREAMING);
                 load.begin();
                 archiver.awaitArchived(10);
                 relay.cut();
                 await("a dozen attempts in vain")
                         .atMost(Duration.ofMinutes(10))
                         .pollInterval(Duration.ofSeconds(1))
-                        .until(() -> archiver.status().deliveries().failures() >= 12);
-                assertThat(archiver.status().state()).isEqualTo(State.FOLLOWING);
-                relay.mend();
+                        .until(() -> archiver.status().uploads().failures() >= 12);
+                assertThat(archiver.status().state()).isEqualTo(State.STREAMING);
+                relay.reconnect();
                 load.stop();
                 archiver.awaitArchived(bench.revision());
 
@@ -271,7 +271,7 @@ class GapIT {
     /// Its store is away, and more is written than it may keep for that.
     private ArchiveBench.Running withFullSpool(ArchiveBench bench, Load load) throws Exception {
         var archiver = bench.archiver("spool", ArchiveBench.SETTINGS.withLimits(8 << 10, 100_000));
-        archiver.awaitState(State.FOLLOWING);
+        archiver.awaitState(State.STREAMING);
         load.begin();
         archiver.awaitArchived(10);
         takeStoreAway();
@@ -318,7 +318,7 @@ class GapIT {
                 var load = Load.later(bench)) {
             long archived;
             try (var archiver = bench.archiver()) {
-                archiver.awaitState(State.FOLLOWING);
+                archiver.awaitState(State.STREAMING);
                 load.begin();
                 awaitWrites(load, 50);
                 archiver.awaitArchived(load.lastRevision());
@@ -329,7 +329,7 @@ class GapIT {
             bench.cluster.etcdctl(bench.cluster.member(1), "compact", "" + compacted);
             awaitWrites(load, 20);
             var next = bench.archiver();
-            next.awaitState(State.FOLLOWING);
+            next.awaitState(State.STREAMING);
             awaitWrites(load, 20);
             load.stop();
             next.awaitArchived(bench.revision());
@@ -341,8 +341,8 @@ class GapIT {
             assertThat(bench.catalogue().gaps()).containsExactly(gap);
             var window = bench.window();
             assertThat(window.ranges()).hasSize(2);
-            assertThat(window.holes()).hasSize(1);
-            var hole = window.holes().getFirst();
+            assertThat(window.missing()).hasSize(1);
+            var hole = window.missing().getFirst();
             assertThat(hole.first()).isEqualTo(archived + 1);
             assertThat(hole.last()).isEqualTo(compacted - 1);
             assertThat(hole.reasons()).containsExactly(gap.reason());
@@ -356,7 +356,7 @@ class GapIT {
         try (var bench = ArchiveBench.start(root, VERSION, 1);
                 var load = Load.later(bench)) {
             try (var archiver = bench.archiver()) {
-                archiver.awaitState(State.FOLLOWING);
+                archiver.awaitState(State.STREAMING);
                 load.begin();
                 awaitWrites(load, 20);
             }
@@ -366,9 +366,9 @@ class GapIT {
             next.awaitArchived(bench.revision());
 
             // Nothing was compacted: the new snapshot has the history that was not followed.
-            assertThat(bench.backups.catalogue().backups()).hasSize(2);
+            assertThat(bench.backups.catalog().backups()).hasSize(2);
             assertThat(next.status().gaps()).isEmpty();
-            assertThat(bench.window().holes()).isEmpty();
+            assertThat(bench.window().missing()).isEmpty();
             assertThat(bench.window().ranges()).hasSize(1);
         }
     }
@@ -382,7 +382,7 @@ class GapIT {
 
             var archiver = bench.archiver("spool", ArchiveBench.SETTINGS.withLimits(1 << 20, 1));
 
-            archiver.awaitState(State.FOLLOWING);
+            archiver.awaitState(State.STREAMING);
             load.stop();
             archiver.awaitArchived(bench.revision());
         }
@@ -395,7 +395,7 @@ class GapIT {
             var member = bench.cluster.member(1);
             var copy = root.resolve("copy");
             var archiver = bench.archiver();
-            archiver.awaitState(State.FOLLOWING);
+            archiver.awaitState(State.STREAMING);
             bench.cluster.etcdctl(member, "put", "before", "1");
             member.stop();
             copy(member.dataDirectory(), copy);
@@ -430,7 +430,11 @@ class GapIT {
             assertThat(bench.archived(bench.lineage, 1)).isEqualTo(all);
             assertThat(bench.window().find(current, bench.revision())).isPresent();
             assertThat(bench.window().find(bench.lineage, bench.revision())).isEmpty();
-            var card = bench.backups.lineages(bench.key.verifyingKey()).card(current).orElseThrow();
+            var card =
+                    bench.backups
+                            .lineages(bench.key.verifyingKey())
+                            .manifest(current)
+                            .orElseThrow();
             assertThat(card.origin().orElseThrow().lineage()).isEqualTo(bench.lineage);
         }
     }

@@ -69,7 +69,7 @@ final class PodWrites implements AutoCloseable {
                 Client.builder()
                         .endpoints("https://" + endpoint)
                         .sslContext(builder ->
-                                builder.trustManager(tls.authorities().toFile())
+                                builder.trustManager(tls.caBundle().toFile())
                                         .keyManager(tls.certificate().toFile(), tls.key().toFile()))
                         .waitForReady(false)
                         .build());

@@ -53,7 +53,7 @@ class SealedArchiveIT {
         try (var bench = bench();
                 var load = Load.later(bench)) {
             try (var first = bench.archiver()) {
-                first.awaitState(State.FOLLOWING);
+                first.awaitState(State.STREAMING);
                 load.begin();
                 first.awaitArchived(60);
                 // Even one that is killed leaves its spool to the next.
@@ -68,8 +68,8 @@ class SealedArchiveIT {
             bench.expectReplayIsTheCluster(bench.lineage);
             bench.expectAll(load.acknowledged());
             assertThat(bench.catalogue().runs()).hasSize(1);
-            assertThat(bench.window().holes()).isEmpty();
-            assertThat(bench.backups.catalogue().backups()).hasSize(1);
+            assertThat(bench.window().missing()).isEmpty();
+            assertThat(bench.backups.catalog().backups()).hasSize(1);
             expectNothingReadable();
             expectToolsReadIt(bench);
             expectOthersAreRefused(bench);
@@ -110,7 +110,7 @@ class SealedArchiveIT {
     private void expectOthersAreRefused(ArchiveBench bench) throws Exception {
         var catalogue = bench.catalogue();
         for (var wrong : List.of(AgeIdentities.NONE, AgeIdentities.read(others))) {
-            var log = bench.log.openedBy(wrong);
+            var log = bench.log.withIdentities(wrong);
             var scratch = ScratchDirectory.at(Files.createDirectories(root.resolve("scratch")));
             try (var cursor = log.read(catalogue, bench.lineage, 1, scratch)) {
                 assertThatThrownBy(cursor::nextRevision)
@@ -127,18 +127,18 @@ class SealedArchiveIT {
         try (var bench = bench();
                 var load = Load.later(bench)) {
             try (var first = bench.archiver()) {
-                first.awaitState(State.FOLLOWING);
+                first.awaitState(State.STREAMING);
                 load.begin();
                 first.awaitArchived(30);
             }
             var side = bench.side().sealedFor(recipients(others));
             try (var second = bench.archiver(side, "spool", ArchiveBench.SETTINGS)) {
-                second.awaitState(State.FOLLOWING);
+                second.awaitState(State.STREAMING);
                 second.awaitArchived(bench.revision() + 10);
             }
             DurableFiles.deleteTree(root.resolve("chains"));
             try (var third = bench.archiver(side, "spool", ArchiveBench.SETTINGS)) {
-                third.awaitState(State.FOLLOWING);
+                third.awaitState(State.STREAMING);
                 third.awaitArchived(bench.revision() + 10);
                 load.stop();
                 third.awaitArchived(bench.revision());
@@ -146,9 +146,9 @@ class SealedArchiveIT {
             }
 
             assertThat(bench.catalogue().runs()).hasSize(3);
-            assertThat(bench.backups.catalogue().backups()).hasSize(3);
+            assertThat(bench.backups.catalog().backups()).hasSize(3);
             var window = bench.window();
-            assertThat(window.holes()).isEmpty();
+            assertThat(window.missing()).isEmpty();
             assertThat(window.ranges()).hasSize(1);
             assertThat(window.ranges().getFirst().last()).isEqualTo(bench.revision());
         }

@@ -58,7 +58,7 @@ record StreamedBases(ArchiveSide side) implements BaseSnapshots {
             throws IOException, InterruptedException {
         try (var snapshot = SnapshotFile.open(file)) {
             if (!(snapshot.verify(TrailerRule.REQUIRED)
-                    instanceof SnapshotVerdict.Sound(var report))) {
+                    instanceof SnapshotVerdict.Intact(var report))) {
                 throw new IOException("the snapshot is not sound");
             }
             return side.backups()
@@ -76,7 +76,7 @@ record StreamedBases(ArchiveSide side) implements BaseSnapshots {
                                     side.recipients(),
                                     () -> new SnapshotUploader.Checked(report, List.of())),
                             side.key(),
-                            new SnapshotUploader.Surroundings(
+                            new SnapshotUploader.Context(
                                     () -> {}, InstantSource.system(), TransferListener.none()));
         }
     }

@@ -47,7 +47,7 @@ class TruthIT {
 
     private void provenBy(String version) throws Exception {
         var settings =
-                ArchiveBench.SETTINGS.withLooks(Duration.ofMillis(200), Duration.ofMillis(700));
+                ArchiveBench.SETTINGS.withPolling(Duration.ofMillis(200), Duration.ofMillis(700));
         try (var bench = ArchiveBench.start(root, version, 3)) {
             try (var load = Load.later(bench);
                     var archiver = bench.archiver("spool", settings)) {
@@ -66,7 +66,7 @@ class TruthIT {
 
             assertThat(verdict.problem()).isEmpty();
             assertThat(verdict.level()).isEqualTo(VerificationLevel.HASHKV);
-            var backup = bench.backups.catalogue().backups().getFirst();
+            var backup = bench.backups.catalog().backups().getFirst();
             assertThat(backup.level()).isEqualTo(VerificationLevel.HASHKV);
             assertThat(backup.evidence())
                     .get()
@@ -88,7 +88,7 @@ class TruthIT {
                 .pollInterval(Duration.ofMillis(200))
                 .until(() ->
                         bench.catalogue().segments().stream()
-                                .flatMap(entry -> entry.segment().marks().stream())
+                                .flatMap(entry -> entry.segment().samples().stream())
                                 .anyMatch(mark -> mark.revision() > after));
     }
 
@@ -100,7 +100,7 @@ class TruthIT {
                                 Optional.of(bench.key), "test", InstantSource.system(), () -> {}))
                 .with(bench.log, catalogue)
                 .verify(
-                        bench.backups.catalogue().backups().getFirst(),
+                        bench.backups.catalog().backups().getFirst(),
                         VerificationLevel.HASHKV,
                         ScratchDirectory.at(Files.createDirectories(root.resolve("scratch"))),
                         TransferListener.none());
@@ -110,12 +110,13 @@ class TruthIT {
     /// proves nothing alone.
     private void expectEverySampleIsMet(ArchiveBench bench) throws Exception {
         var catalogue = bench.catalogue();
-        var source = bench.backups.catalogue().backups().getFirst().manifest().source().member();
+        var source = bench.backups.catalog().backups().getFirst().manifest().source().member();
         for (var entry : catalogue.segments()) {
-            if (entry.segment().marks().stream().anyMatch(mark -> !mark.member().equals(source))) {
-                var alone = withMarks(catalogue, entry, entry.segment().marks());
+            if (entry.segment().samples().stream()
+                    .anyMatch(mark -> !mark.member().equals(source))) {
+                var alone = withMarks(catalogue, entry, entry.segment().samples());
                 assertThat(verify(bench, alone).level())
-                        .as(entry.segment().marks().toString())
+                        .as(entry.segment().samples().toString())
                         .isEqualTo(VerificationLevel.HASHKV);
             }
         }
@@ -134,7 +135,7 @@ class TruthIT {
         var alone = verify(bench, withMarks(catalogue, entry, wrong.subList(0, 1)));
         var verdict = verify(bench, withMarks(catalogue, entry, wrong));
 
-        assertThat(verdict.level()).isEqualTo(VerificationLevel.DAMAGED);
+        assertThat(verdict.level()).isEqualTo(VerificationLevel.CORRUPT);
         assertThat(verdict.problem()).get().asString().contains("HashKV");
         assertThat(alone.level()).isEqualTo(VerificationLevel.STRUCTURE);
         assertThat(alone.problem()).get().asString().contains("the only sampled member");
@@ -142,7 +143,7 @@ class TruthIT {
 
     /// Of two members at one revision; empty where no two were asked.
     private static List<HashKvSample> wrongOnes(Entry entry) {
-        var marks = entry.segment().marks();
+        var marks = entry.segment().samples();
         return marks.stream()
                 .filter(mark ->
                         marks.stream()
@@ -193,7 +194,7 @@ class TruthIT {
                 segment.objectBytes(),
                 segment.bodyBytes(),
                 segment.contentSha256(),
-                segment.seal(),
+                segment.encryption(),
                 segment.signer());
     }
 }

@@ -7,10 +7,10 @@ import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.PeerLinks;
 import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.fixture.RecordingWriter;
 import dev.quorate.tests.fixture.RunningCommand;
 import dev.quorate.tests.fixture.Volume;
-import dev.quorate.tests.fixture.Writer;
-import dev.quorate.tests.healing.Watched;
+import dev.quorate.tests.healing.DaemonTestCluster;
 
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
@@ -67,7 +67,7 @@ class ChaosIT {
                                 Fault.WIPE,
                                 Fault.ROLL_BACK));
         Collections.shuffle(faults, new Random(SEED));
-        new Storm(Watched.create(quorate, "storm"), SEED).rage(faults.iterator());
+        new ChaosRun(DaemonTestCluster.create(quorate, "storm"), SEED).run(faults.iterator());
     }
 
     @Test
@@ -76,13 +76,13 @@ class ChaosIT {
         var random = new Random(seed);
         var end = System.nanoTime() + LONG.toNanos();
         var faults = new ArrayList<>(List.of(Fault.values()));
-        if (!Volume.possible()) {
+        if (!Volume.isSupported()) {
             faults.remove(Fault.FULL_DISK);
         }
         Collections.shuffle(faults, random);
         // Each fault once, then random faults until the time is up.
-        new Storm(Watched.create(quorate, "tempest"), seed)
-                .rage(
+        new ChaosRun(DaemonTestCluster.create(quorate, "tempest"), seed)
+                .run(
                         Stream.concat(
                                         faults.stream(),
                                         Stream.generate(() ->
@@ -92,31 +92,31 @@ class ChaosIT {
     }
 
     /// One chaos run. The seed determines the faults and their order.
-    private static final class Storm {
-        private final Watched watched;
+    private static final class ChaosRun {
+        private final DaemonTestCluster fixture;
         private final long seed;
         private final Random random;
         private final Map<Fault, Integer> fired = new EnumMap<>(Fault.class);
         private final List<String> lost = new ArrayList<>();
         private RunningCommand daemon;
 
-        Storm(Watched watched, long seed) throws Exception {
-            this.watched = watched;
+        ChaosRun(DaemonTestCluster fixture, long seed) throws Exception {
+            this.fixture = fixture;
             this.seed = seed;
             this.random = new Random(seed);
-            this.daemon = watched.daemon();
+            this.daemon = fixture.startDaemon();
         }
 
-        void rage(Iterator<Fault> faults) throws Exception {
+        void run(Iterator<Fault> faults) throws Exception {
             System.out.println("chaos seed " + seed);
-            watched.awaitWatch(daemon.pid());
-            try (var writer = Writer.to(watched.cluster())) {
+            fixture.awaitActiveDaemon(daemon.pid());
+            try (var writer = RecordingWriter.to(fixture.cluster())) {
                 while (faults.hasNext()) {
                     var fault = faults.next();
-                    happen(fault, writer);
+                    inject(fault, writer);
                     fired.merge(fault, 1, Integer::sum);
                 }
-                watched.awaitWholeWithHelp();
+                fixture.awaitHealthyWithManualRestarts();
                 writer.awaitProgress();
                 System.out.printf(
                         "chaos seed %d: %s; %d writes acknowledged, %d with unknown outcome,"
@@ -126,109 +126,109 @@ class ChaosIT {
                         writer.acknowledged(),
                         writer.unknown(),
                         writer.longestGap().toMillis());
-                writer.verifyAllPresent(watched.cluster());
+                writer.verifyAllPresent(fixture.cluster());
                 assertThat(fired.values().stream().mapToInt(count -> count).sum())
                         .as("injected faults")
                         .isGreaterThanOrEqualTo(5);
                 assertThat(writer.acknowledged()).isGreaterThanOrEqualTo(50);
             }
-            assertThat(watched.stepsDoneByAnybody("remove ")).isLessThanOrEqualTo(lost.size());
+            assertThat(fixture.stepCount("remove ")).isLessThanOrEqualTo(lost.size());
         }
 
-        private void happen(Fault fault, Writer writer) throws Exception {
+        private void inject(Fault fault, RecordingWriter writer) throws Exception {
             switch (fault) {
                 case KILL -> any().kill();
-                case KILL_ALL -> watched.cluster().memberProcesses().forEach(MemberProcess::kill);
+                case KILL_ALL -> fixture.cluster().memberProcesses().forEach(MemberProcess::kill);
                 case FREEZE -> freeze(any().pid(), 500 + random.nextInt(2_500));
                 case FREEZE_DAEMON -> freeze(daemon.pid(), 500 + random.nextInt(2_000));
                 case KILL_DAEMON -> {
                     daemon.kill();
-                    daemon = watched.daemon();
+                    daemon = fixture.startDaemon();
                 }
-                case STORE_AWAY -> storeAway();
+                case STORE_AWAY -> interruptStore();
                 case WIPE -> {
                     var victim = oneOfThree();
-                    watched.cluster().wipe(victim.path("host").asString());
-                    goes(victim);
+                    fixture.cluster().wipe(victim.path("host").asString());
+                    expectReplacement(victim);
                 }
                 case ROLL_BACK -> {
                     var victim = oneOfThree();
-                    var disk = new Disk(watched.cluster(), victim.path("host").asString());
+                    var disk = new Disk(fixture.cluster(), victim.path("host").asString());
                     var older = disk.copy();
                     var before = writer.acknowledged();
                     Awaitility.await("writes newer than the copy")
                             .atMost(Duration.ofMinutes(1))
                             .until(() -> writer.acknowledged() >= before + WRITES_UNSEEN);
-                    disk.setBackTo(older);
-                    goes(victim);
+                    disk.rollBackTo(older);
+                    expectReplacement(victim);
                 }
-                case FULL_DISK -> watched.fillTheDiskOf(oneOfThree().path("host").asString());
+                case FULL_DISK -> fixture.fillDisk(oneOfThree().path("host").asString());
                 case LINKS_CUT -> cutOff(oneOfThree().path("host").asString());
             }
         }
 
         /// Partitions a member from its peers. Clients and Quorate can still reach it.
         private void cutOff(String host) throws Exception {
-            try (var links = PeerLinks.among(watched.cluster())) {
-                watched.awaitWholeWithHelp();
-                for (var other : ManagedCluster.each(watched.status(), "host")) {
-                    links.lose(host, other);
-                    links.lose(other, host);
+            try (var links = PeerLinks.among(fixture.cluster())) {
+                fixture.awaitHealthyWithManualRestarts();
+                for (var other : ManagedCluster.each(fixture.status(), "host")) {
+                    links.drop(host, other);
+                    links.drop(other, host);
                 }
-                watched.awaitPartitioned(host);
-                links.mend();
-                watched.awaitWholeWithHelp();
+                fixture.awaitPartitioned(host);
+                links.reconnect();
+                fixture.awaitHealthyWithManualRestarts();
             }
         }
 
         /// Picks a member once all are healthy, because a second data loss would lose quorum.
         private JsonNode oneOfThree() {
-            watched.awaitWholeWithHelp();
-            return watched.status().path("members").path(random.nextInt(3));
+            fixture.awaitHealthyWithManualRestarts();
+            return fixture.status().path("members").path(random.nextInt(3));
         }
 
-        private void goes(JsonNode victim) {
+        private void expectReplacement(JsonNode victim) {
             lost.add(victim.path("id").asString());
-            watched.awaitHealed(victim.path("id").asString());
+            fixture.awaitReplaced(victim.path("id").asString());
         }
 
         private MemberProcess any() {
             Awaitility.await("a running member")
                     .atMost(Duration.ofMinutes(1))
                     .until(() -> {
-                        if (watched.cluster().memberProcesses().isEmpty()) {
-                            watched.startAll();
+                        if (fixture.cluster().memberProcesses().isEmpty()) {
+                            fixture.startAll();
                         }
-                        return !watched.cluster().memberProcesses().isEmpty();
+                        return !fixture.cluster().memberProcesses().isEmpty();
                     });
-            var processes = watched.cluster().memberProcesses();
+            var processes = fixture.cluster().memberProcesses();
             return processes.get(random.nextInt(processes.size()));
         }
 
         private static void freeze(long pid, int millis) throws Exception {
-            Watched.signal(pid, "STOP");
+            DaemonTestCluster.signal(pid, "STOP");
             try {
                 var until = System.nanoTime() + Duration.ofMillis(millis).toNanos();
                 Awaitility.await().until(() -> System.nanoTime() > until);
             } finally {
-                Watched.signal(pid, "CONT");
+                DaemonTestCluster.signal(pid, "CONT");
             }
         }
 
         /// Checks that a backup fails while the store is unavailable and succeeds afterwards.
-        private void storeAway() throws Exception {
-            var store = watched.quorate().home().resolve("store");
+        private void interruptStore() throws Exception {
+            var store = fixture.quorate().home().resolve("store");
             var away = store.resolveSibling("store-away");
-            var name = watched.cluster().name();
-            watched.awaitWholeWithHelp();
-            watched.here().done("backup", "now", "-c", name);
+            var name = fixture.cluster().name();
+            fixture.awaitHealthyWithManualRestarts();
+            fixture.cli().succeed("backup", "now", "-c", name);
             Files.move(store, away);
             Files.writeString(store, "not a directory");
-            assertThat(watched.here().run("backup", "now", "-c", name).exitCode()).isNotZero();
+            assertThat(fixture.cli().run("backup", "now", "-c", name).exitCode()).isNotZero();
             Files.delete(store);
             Files.move(away, store);
-            watched.here().done("backup", "now", "-c", name);
-            assertThat(ManagedCluster.members(watched.status())).isNotEmpty();
+            fixture.cli().succeed("backup", "now", "-c", name);
+            assertThat(ManagedCluster.members(fixture.status())).isNotEmpty();
         }
     }
 }

@@ -2,7 +2,7 @@ package dev.quorate.tests.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.tests.chaos.Sweep.Operation;
+import dev.quorate.tests.chaos.CrashSweep.Operation;
 import dev.quorate.tests.fixture.Quorate;
 
 import org.junit.jupiter.api.BeforeAll;
@@ -41,11 +41,11 @@ class CrashSweepIT {
 
     @RegisterExtension private static final Quorate QUORATE = Quorate.forTheClass();
 
-    private static Sweep sweep;
+    private static CrashSweep sweep;
 
     @BeforeAll
     static void prepare() throws Exception {
-        sweep = new Sweep(QUORATE);
+        sweep = new CrashSweep(QUORATE);
         sweep.prepare();
     }
 
@@ -66,7 +66,7 @@ class CrashSweepIT {
             for (var operation : List.copyOf(left.keySet())) {
                 var next = Objects.requireNonNull(left.get(operation));
                 var point = next.remove();
-                assertThat(sweep.dies(operation, point))
+                assertThat(sweep.crashes(operation, point))
                         .as("%s reaches point %d", operation, point)
                         .isTrue();
                 points++;
@@ -83,7 +83,7 @@ class CrashSweepIT {
     @EnumSource
     void operationRecoversFromCrashAtEveryPoint(Operation operation) throws Exception {
         var point = 0;
-        while (sweep.dies(operation, point)) {
+        while (sweep.crashes(operation, point)) {
             point++;
             assertThat(point).as("journal lines of %s", operation).isLessThan(LINES_MAX);
         }

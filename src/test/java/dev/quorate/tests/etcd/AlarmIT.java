@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.tests.fixture.EtcdProcesses;
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.List;
 
 class AlarmIT {
-    static final List<String> VERSIONS = EtcdPrograms.VERSIONS;
+    static final List<String> VERSIONS = EtcdTestBinaries.VERSIONS;
 
     private static final Duration DEADLINE = Duration.ofSeconds(10);
     private static final int QUOTA_BYTES = 1024 * 1024;
@@ -25,7 +25,7 @@ class AlarmIT {
     void probeReportsNospaceAlarmWithoutWritingToRaftLog(String version, @TempDir Path directory)
             throws Exception {
         var quota = "--quota-backend-bytes=" + QUOTA_BYTES;
-        try (var cluster = EtcdProcesses.start(EtcdPrograms.of(version), directory, 1, quota);
+        try (var cluster = EtcdProcesses.start(EtcdTestBinaries.of(version), directory, 1, quota);
                 var etcd = new GrpcEtcd(cluster.tls())) {
             var member = cluster.member(1);
             assertThat(etcd.probe(member.endpoint(), DEADLINE).alarms()).isEmpty();

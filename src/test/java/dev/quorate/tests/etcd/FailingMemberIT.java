@@ -15,7 +15,7 @@ import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Ports;
 
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -39,7 +39,7 @@ import java.util.stream.Collectors;
 /// Tests the etcd client against frozen, dead, restarted and untrusted members.
 class FailingMemberIT {
     private static final Duration DEADLINE = Duration.ofSeconds(3);
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration THREAD_EXIT_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration DAY = Duration.ofDays(1);
 
     /// Targets a nonexistent member, so it has no effect even if it is applied late.
@@ -54,7 +54,7 @@ class FailingMemberIT {
 
     @BeforeAll
     static void start() throws IOException {
-        cluster = EtcdProcesses.start(EtcdPrograms.of("3.6.16"), root, 3);
+        cluster = EtcdProcesses.start(EtcdTestBinaries.of("3.6.16"), root, 3);
     }
 
     @AfterAll
@@ -170,8 +170,8 @@ class FailingMemberIT {
     @Test
     void rejectsServerCertificateFromUnknownCa() throws Exception {
         var own = cluster.tls();
-        var foreign = strangers("another");
-        var distrusting = new ClientTls(foreign.authorities(), own.certificate(), own.key());
+        var foreign = foreignTls("another");
+        var distrusting = new ClientTls(foreign.caBundle(), own.certificate(), own.key());
 
         try (var mistaken = new GrpcEtcd(distrusting)) {
             assertThat(mistaken.probe(member.endpoint(), DEADLINE).problem())
@@ -184,9 +184,8 @@ class FailingMemberIT {
 
     @Test
     void reportsRejectedClientCertificateAsUntrusted() throws Exception {
-        var foreign = strangers("foreign");
-        var unknown =
-                new ClientTls(cluster.tls().authorities(), foreign.certificate(), foreign.key());
+        var foreign = foreignTls("foreign");
+        var unknown = new ClientTls(cluster.tls().caBundle(), foreign.certificate(), foreign.key());
 
         try (var mistaken = new GrpcEtcd(unknown)) {
             assertKind(
@@ -198,7 +197,9 @@ class FailingMemberIT {
     @Test
     void closeStopsAllThreads() throws Exception {
         etcd.close();
-        await().atMost(PATIENCE).pollInSameThread().until(() -> connectionThreads().isEmpty());
+        await().atMost(THREAD_EXIT_TIMEOUT)
+                .pollInSameThread()
+                .until(() -> connectionThreads().isEmpty());
         var before = Thread.getAllStackTraces().keySet();
         var another = new GrpcEtcd(cluster.tls());
         for (var each : cluster.members()) {
@@ -210,7 +211,9 @@ class FailingMemberIT {
         another.close();
 
         // The event loop has stopped, but its thread may still be exiting.
-        await().atMost(PATIENCE).pollInSameThread().until(() -> connectionThreads().isEmpty());
+        await().atMost(THREAD_EXIT_TIMEOUT)
+                .pollInSameThread()
+                .until(() -> connectionThreads().isEmpty());
         assertThat(Thread.getAllStackTraces().keySet())
                 .filteredOn(thread -> !before.contains(thread))
                 .filteredOn(Predicate.not(FailingMemberIT::belongsToTheVirtualMachine))
@@ -244,7 +247,7 @@ class FailingMemberIT {
                         EtcdException.class, e -> assertThat(e.kind()).isEqualTo(expected));
     }
 
-    private static ClientTls strangers(String name) throws IOException {
+    private static ClientTls foreignTls(String name) throws IOException {
         var pki =
                 ClusterPki.create(
                         root.resolve(name), name, new ClusterPki.Validity(DAY, DAY), Instant.now());

@@ -8,7 +8,7 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Ports;
 
 import org.junit.jupiter.api.Test;
@@ -23,14 +23,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 class KeyValuesIT {
-    static final List<String> VERSIONS = EtcdPrograms.VERSIONS;
+    static final List<String> VERSIONS = EtcdTestBinaries.VERSIONS;
 
     private static final Duration DEADLINE = Duration.ofSeconds(10);
 
     @ParameterizedTest
     @FieldSource("VERSIONS")
     void putsGetsCountsAndDeletesKeys(String version, @TempDir Path directory) throws Exception {
-        try (var cluster = EtcdProcesses.start(EtcdPrograms.of(version), directory, 1);
+        try (var cluster = EtcdProcesses.start(EtcdTestBinaries.of(version), directory, 1);
                 var keys = KeyValueClient.of(endpoints(cluster), cluster.tls(), DEADLINE)) {
             assertThat(keys.count("")).isZero();
             var first = keys.put("a/1", bytes("one"));
@@ -59,7 +59,7 @@ class KeyValuesIT {
 
     @Test
     void readsAllKeysPageByPage(@TempDir Path directory) throws Exception {
-        try (var cluster = EtcdProcesses.start(EtcdPrograms.of("3.6.16"), directory, 1);
+        try (var cluster = EtcdProcesses.start(EtcdTestBinaries.of("3.6.16"), directory, 1);
                 var keys = KeyValueClient.of(endpoints(cluster), cluster.tls(), DEADLINE)) {
             for (int i = 0; i < 300; i++) {
                 keys.put("k/%03d".formatted(i), bytes("v" + i));
@@ -81,7 +81,7 @@ class KeyValuesIT {
     @Test
     void callsToFrozenOrUnreachableMemberFail(@TempDir Path directory) throws Exception {
         var deadline = Duration.ofSeconds(2);
-        try (var cluster = EtcdProcesses.start(EtcdPrograms.of("3.6.16"), directory, 1);
+        try (var cluster = EtcdProcesses.start(EtcdTestBinaries.of("3.6.16"), directory, 1);
                 var keys = KeyValueClient.of(endpoints(cluster), cluster.tls(), deadline);
                 var unreachable =
                         KeyValueClient.of(

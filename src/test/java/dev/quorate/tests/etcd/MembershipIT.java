@@ -10,7 +10,7 @@ import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,7 +23,7 @@ import java.util.List;
 /// Tests adding, promoting and removing a learner, including each refusal by etcd. Uses a single
 /// voter, because larger clusters must be healthy for five seconds before a membership change.
 class MembershipIT {
-    static final List<String> VERSIONS = EtcdPrograms.VERSIONS;
+    static final List<String> VERSIONS = EtcdTestBinaries.VERSIONS;
 
     private static final Duration DEADLINE = Duration.ofSeconds(10);
 
@@ -35,7 +35,7 @@ class MembershipIT {
     @ParameterizedTest
     @FieldSource("VERSIONS")
     void learnerJoinsAndIsPromoted(String version, @TempDir Path directory) throws Exception {
-        try (var cluster = EtcdProcesses.start(EtcdPrograms.of(version), directory, 1);
+        try (var cluster = EtcdProcesses.start(EtcdTestBinaries.of(version), directory, 1);
                 var etcd = new GrpcEtcd(cluster.tls())) {
             var first = cluster.member(1);
             var learner = cluster.prepare("m2");
@@ -78,7 +78,7 @@ class MembershipIT {
     @ParameterizedTest
     @FieldSource("VERSIONS")
     void removedLearnerIsNotFound(String version, @TempDir Path directory) throws Exception {
-        try (var cluster = EtcdProcesses.start(EtcdPrograms.of(version), directory, 1);
+        try (var cluster = EtcdProcesses.start(EtcdTestBinaries.of(version), directory, 1);
                 var etcd = new GrpcEtcd(cluster.tls())) {
             var first = cluster.member(1);
             var added = idOf(etcd.change(first.endpoint(), add("https://127.0.0.1:1"), DEADLINE));

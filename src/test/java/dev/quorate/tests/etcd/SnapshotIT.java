@@ -8,7 +8,7 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.tests.fixture.EtcdProcesses;
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Relay;
 
 import org.junit.jupiter.api.AfterAll;
@@ -32,7 +32,7 @@ class SnapshotIT {
     private static final int VALUES = 64;
 
     /// The gRPC window plus the socket buffers on both sides of the relay.
-    private static final long UNDER_WAY_BYTES_MAX = 24L * 1024 * 1024;
+    private static final long IN_FLIGHT_BYTES_MAX = 24L * 1024 * 1024;
 
     @TempDir private static Path root;
     private static EtcdProcesses cluster;
@@ -41,7 +41,7 @@ class SnapshotIT {
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = EtcdProcesses.start(EtcdPrograms.of("3.6.16"), root, 1);
+        cluster = EtcdProcesses.start(EtcdTestBinaries.of("3.6.16"), root, 1);
         var random = new Random(1);
         var value = new byte[VALUE_BYTES];
         try (var keys =
@@ -76,7 +76,7 @@ class SnapshotIT {
             var written = etcd.snapshot(relay.endpoint(), sink, DEADLINE);
 
             assertThat(written).isGreaterThan((long) VALUES * VALUE_BYTES).isEqualTo(sink.written);
-            assertThat(sink.underWay).isLessThan(UNDER_WAY_BYTES_MAX);
+            assertThat(sink.inFlight).isLessThan(IN_FLIGHT_BYTES_MAX);
         }
     }
 
@@ -84,7 +84,7 @@ class SnapshotIT {
     private static final class Stalling extends OutputStream {
         private final Relay relay;
         private long written;
-        private long underWay;
+        private long inFlight;
 
         Stalling(Relay relay) {
             this.relay = relay;
@@ -100,14 +100,14 @@ class SnapshotIT {
             if (written == 0) {
                 await().atMost(DEADLINE)
                         .during(Duration.ofSeconds(1))
-                        .until(relay::answeredBytes, this::isUnchanged);
+                        .until(relay::responseBytes, this::isUnchanged);
             }
             written += length;
         }
 
         private boolean isUnchanged(long answered) {
-            var unchanged = answered == underWay;
-            underWay = answered;
+            var unchanged = answered == inFlight;
+            inFlight = answered;
             return unchanged;
         }
     }
@@ -146,7 +146,7 @@ class SnapshotIT {
 
             // The connection stays usable, but the snapshot stream has stopped.
             assertThat(etcd.probe(relay.endpoint(), DEADLINE).problem()).isEmpty();
-            assertThat(relay.answeredBytes()).isLessThan(UNDER_WAY_BYTES_MAX);
+            assertThat(relay.responseBytes()).isLessThan(IN_FLIGHT_BYTES_MAX);
         }
     }
 }

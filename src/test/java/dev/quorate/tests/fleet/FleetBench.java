@@ -24,12 +24,12 @@ import java.util.regex.Pattern;
 /// since a cluster's last probe, sampled separately for clusters with and without a frozen member.
 final class FleetBench {
     private static final Duration READY_MAX = Duration.ofMinutes(5);
-    private static final Duration LOOK_EVERY = Duration.ofSeconds(3);
+    private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(3);
     private static final int FIRST_PORT = 10_000;
-    private static final int NUMBERS_PORT = 31_980;
+    private static final int METRICS_PORT = 31_980;
     private static final int FROZEN_SHARE = 10;
     private static final double MEBIBYTE = 1024 * 1024;
-    private static final Pattern LOOKED =
+    private static final Pattern PROBE_TIMESTAMP =
             Pattern.compile(
                     "quorate_cluster_probe_timestamp_seconds\\{cluster=\"fleet-(\\d+)\"} (\\S+)");
 
@@ -75,17 +75,17 @@ final class FleetBench {
             var daemon = daemon(home);
             try {
                 awaitReady(daemon);
-                watch(time);
+                sleep(time);
                 var began = System.nanoTime();
-                var before = number(scrape(), "process_cpu_seconds_total");
+                var before = metric(scrape(), "process_cpu_seconds_total");
                 var well = new ArrayList<Double>();
                 var halted = new ArrayList<Double>();
                 while (System.nanoTime() - began < time.toNanos()) {
-                    watch(LOOK_EVERY);
+                    sleep(SAMPLE_INTERVAL);
                     ages(scrape(), frozen, well, halted);
                 }
                 var text = scrape();
-                var used = number(text, "process_cpu_seconds_total") - before;
+                var used = metric(text, "process_cpu_seconds_total") - before;
                 var seconds = (System.nanoTime() - began) / 1e9;
                 System.out.printf(
                         Locale.ROOT,
@@ -93,7 +93,7 @@ final class FleetBench {
                         clusters,
                         used / seconds,
                         1_000 * used / seconds / clusters,
-                        number(text, "process_resident_memory_bytes") / MEBIBYTE,
+                        metric(text, "process_resident_memory_bytes") / MEBIBYTE,
                         ownMemory(daemon.pid()),
                         percentile(well, 0.5),
                         percentile(well, 0.99),
@@ -121,7 +121,8 @@ final class FleetBench {
 
     private static void ages(String text, int frozen, List<Double> well, List<Double> halted) {
         var now = System.currentTimeMillis() / 1e3;
-        LOOKED.matcher(text)
+        PROBE_TIMESTAMP
+                .matcher(text)
                 .results()
                 .forEach(found ->
                         (Integer.parseInt(found.group(1)) < frozen ? halted : well)
@@ -142,7 +143,7 @@ final class FleetBench {
                         "--enable-native-access=ALL-UNNAMED",
                         "-cp",
                         System.getProperty("java.class.path"),
-                        StandInFleet.class.getName(),
+                        FakeFleet.class.getName(),
                         home.toString(),
                         Integer.toString(clusters),
                         Integer.toString(FIRST_PORT),
@@ -158,7 +159,7 @@ final class FleetBench {
                                 "daemon",
                                 "run",
                                 "--listen",
-                                "127.0.0.1:" + NUMBERS_PORT)
+                                "127.0.0.1:" + METRICS_PORT)
                         .redirectErrorStream(true)
                         .redirectOutput(home.resolve("daemon.log").toFile());
         builder.environment().put("QUORATE_HOME", home.toString());
@@ -171,7 +172,7 @@ final class FleetBench {
             if (!daemon.isAlive() || System.nanoTime() - began > READY_MAX.toNanos()) {
                 throw new IllegalStateException("the daemon did not become ready");
             }
-            watch(Duration.ofMillis(200));
+            sleep(Duration.ofMillis(200));
         }
     }
 
@@ -183,14 +184,14 @@ final class FleetBench {
         }
     }
 
-    private static void watch(Duration duration) {
+    private static void sleep(Duration duration) {
         var end = System.nanoTime() + duration.toNanos();
         while (System.nanoTime() < end) {
             LockSupport.parkNanos(end - System.nanoTime());
         }
     }
 
-    private static double number(String text, String name) {
+    private static double metric(String text, String name) {
         return text.lines()
                 .filter(line -> line.startsWith(name + " "))
                 .mapToDouble(line -> Double.parseDouble(line.substring(name.length() + 1)))
@@ -205,7 +206,7 @@ final class FleetBench {
     private static HttpResponse<String> get(String path) throws IOException, InterruptedException {
         try (var client = HttpClient.newHttpClient()) {
             return client.send(
-                    HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + NUMBERS_PORT + path))
+                    HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + METRICS_PORT + path))
                             .timeout(Duration.ofSeconds(30))
                             .build(),
                     BodyHandlers.ofString());

@@ -2,7 +2,7 @@ package dev.quorate.tests.healing;
 
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.fixture.Writer;
+import dev.quorate.tests.fixture.RecordingWriter;
 
 import tools.jackson.databind.JsonNode;
 
@@ -29,16 +29,16 @@ final class HealBench {
 
     private static final double MILLISECONDS = 1e3;
 
-    private final Watched watched;
+    private final DaemonTestCluster fixture;
 
     /// One measurement.
     ///
-    /// @param whole time from the failure until three voters are healthy
+    /// @param repair time from the failure until three voters are healthy
     /// @param gap longest time between two acknowledged writes
-    private record Sample(Duration whole, Duration gap) {}
+    private record Sample(Duration repair, Duration gap) {}
 
-    private HealBench(Watched watched) {
-        this.watched = watched;
+    private HealBench(DaemonTestCluster fixture) {
+        this.fixture = fixture;
     }
 
     public static void main(String[] arguments) throws Exception {
@@ -50,9 +50,9 @@ final class HealBench {
         boolean met;
         var quorate = Quorate.forTheClass();
         try {
-            var watched = Watched.create(quorate, "heal");
-            watched.awaitWatch(watched.daemon().pid());
-            met = new HealBench(watched).measure(runs);
+            var fixture = DaemonTestCluster.create(quorate, "heal");
+            fixture.awaitActiveDaemon(fixture.startDaemon().pid());
+            met = new HealBench(fixture).measure(runs);
         } finally {
             quorate.remove();
         }
@@ -85,13 +85,13 @@ final class HealBench {
                 %d of %d new members were restarted
                 """,
                 runs,
-                Watched.GRACE.toSeconds(),
+                DaemonTestCluster.GRACE.toSeconds(),
                 GOAL.toSeconds(),
                 judged(met(followers)),
                 judged(met(leaders)),
                 judged(met(followers, elections)),
                 judged(met(leaders, elections)),
-                watched.stepsDone("stop "),
+                fixture.daemonStepCount("stop "),
                 followers.size() + leaders.size());
         return met(followers)
                 && met(leaders)
@@ -101,7 +101,7 @@ final class HealBench {
 
     /// Checks the slowest run, because an operator experiences a single run and not the median.
     private static boolean met(List<Sample> samples) {
-        return worst(samples, Sample::whole).compareTo(GOAL.plus(Watched.GRACE)) <= 0;
+        return worst(samples, Sample::repair).compareTo(GOAL.plus(DaemonTestCluster.GRACE)) <= 0;
     }
 
     private static boolean met(List<Sample> samples, List<Sample> elections) {
@@ -123,8 +123,8 @@ final class HealBench {
                 Locale.ROOT,
                 "%-26s %9.2f %9.2f %9.2f %12.2f %11.1f%n",
                 what,
-                seconds(median(samples, Sample::whole)),
-                seconds(worst(samples, Sample::whole)),
+                seconds(median(samples, Sample::repair)),
+                seconds(worst(samples, Sample::repair)),
                 seconds(gap),
                 seconds(worst(samples, Sample::gap)),
                 seconds(gap) / seconds(election));
@@ -147,25 +147,25 @@ final class HealBench {
     }
 
     private Sample killed() throws Exception {
-        watched.awaitWhole();
+        fixture.awaitHealthy();
         var host = member("leader").path("host").asString();
-        try (var writer = Writer.to(watched.cluster())) {
+        try (var writer = RecordingWriter.to(fixture.cluster())) {
             var begun = System.nanoTime();
-            watched.cluster().process(host).kill();
+            fixture.cluster().process(host).kill();
             writer.awaitProgress();
-            watched.awaitWhole();
+            fixture.awaitHealthy();
             var took = Duration.ofNanos(System.nanoTime() - begun);
             return new Sample(took, writer.longestGap());
         }
     }
 
     private Sample wiped(String role) throws Exception {
-        watched.awaitWhole();
+        fixture.awaitHealthy();
         var victim = member(role);
-        try (var writer = Writer.to(watched.cluster())) {
-            watched.cluster().wipe(victim.path("host").asString());
+        try (var writer = RecordingWriter.to(fixture.cluster())) {
+            fixture.cluster().wipe(victim.path("host").asString());
             var begun = System.nanoTime();
-            var after = watched.awaitHealed(victim.path("id").asString());
+            var after = fixture.awaitReplaced(victim.path("id").asString());
             var took = Duration.ofNanos(System.nanoTime() - begun);
             writer.redirect(ManagedCluster.members(after).map(ManagedCluster::endpoint).toList());
             writer.awaitProgress();
@@ -174,6 +174,7 @@ final class HealBench {
     }
 
     private JsonNode member(String role) {
-        return Watched.member(watched.status(), seen -> seen.path("role").asString().equals(role));
+        return DaemonTestCluster.member(
+                fixture.status(), seen -> seen.path("role").asString().equals(role));
     }
 }

@@ -2,7 +2,7 @@ package dev.quorate.tests.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.tests.fixture.InProcess;
+import dev.quorate.tests.fixture.InProcessCli;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -19,11 +19,11 @@ class AuthenticationIT {
 
     @TempDir private Path directory;
 
-    private InProcess quorate;
+    private InProcessCli quorate;
 
     @BeforeEach
     void makeHome() {
-        quorate = new InProcess(directory.resolve("home"));
+        quorate = new InProcessCli(directory.resolve("home"));
     }
 
     @AfterEach
@@ -36,15 +36,15 @@ class AuthenticationIT {
     @ParameterizedTest
     @FieldSource("dev.quorate.tests.fixture.EtcdPrograms#VERSIONS")
     void membersStayHealthyAndPermissionErrorShowsRemedy(String version) {
-        quorate.done("cluster", "create", "dev", "--local", "1", "--etcd-version", version);
+        quorate.succeed("cluster", "create", "dev", "--local", "1", "--etcd-version", version);
         etcdctl("put", "k", "v");
         etcdctl("user", "add", "root:sesame");
         etcdctl("user", "grant-role", "root", "root");
         etcdctl("auth", "enable");
 
-        assertThat(quorate.done("cluster", "status", "-c", "dev", "--deadline", "10s").out())
+        assertThat(quorate.succeed("cluster", "status", "-c", "dev", "--deadline", "10s").out())
                 .contains("HEALTHY");
-        assertThat(quorate.done("cluster", "plan", "-c", "dev").out()).contains("Nothing to do");
+        assertThat(quorate.succeed("cluster", "plan", "-c", "dev").out()).contains("Nothing to do");
         var denied = quorate.run("backup", "now", "-c", "dev").expect(6);
 
         assertThat(denied.err())
@@ -58,9 +58,9 @@ class AuthenticationIT {
         asRoot("user", "add", "quorate", "--no-password");
         asRoot("user", "grant-role", "quorate", "root");
 
-        quorate.done("backup", "now", "-c", "dev");
+        quorate.succeed("backup", "now", "-c", "dev");
         assertThat(
-                        quorate.done(
+                        quorate.succeed(
                                         "restore",
                                         "plan",
                                         "-c",
@@ -72,7 +72,7 @@ class AuthenticationIT {
                                         "1")
                                 .out())
                 .contains("Authentication is enabled");
-        quorate.done(
+        quorate.succeed(
                 "restore",
                 "run",
                 "-c",
@@ -83,7 +83,7 @@ class AuthenticationIT {
                 "--local",
                 "1",
                 "--yes");
-        assertThat(quorate.done("cluster", "status", "-c", "again", "--deadline", "10s").out())
+        assertThat(quorate.succeed("cluster", "status", "-c", "again", "--deadline", "10s").out())
                 .contains("HEALTHY");
     }
 
@@ -91,7 +91,7 @@ class AuthenticationIT {
         var line = new String[arguments.length + 4];
         System.arraycopy(new String[] {"etcdctl", "-c", "dev", "--"}, 0, line, 0, 4);
         System.arraycopy(arguments, 0, line, 4, arguments.length);
-        quorate.done(line);
+        quorate.succeed(line);
     }
 
     private void asRoot(String... arguments) {

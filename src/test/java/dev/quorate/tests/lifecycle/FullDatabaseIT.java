@@ -31,7 +31,7 @@ class FullDatabaseIT {
     @BeforeAll
     static void create(@TempDir Path directory) throws Exception {
         var file = Files.writeString(directory.resolve("full.yaml"), specification());
-        QUORATE.done("cluster", "create", "full", "-f", file.toString());
+        QUORATE.succeed("cluster", "create", "full", "-f", file.toString());
         cluster = QUORATE.cluster("full", "3.6.16");
     }
 
@@ -76,7 +76,7 @@ class FullDatabaseIT {
     private void etcdctl(String... arguments) throws Exception {
         var all = new ArrayList<>(List.of("etcdctl", "-c", "full", "--"));
         all.addAll(List.of(arguments));
-        QUORATE.done(all.toArray(String[]::new));
+        QUORATE.succeed(all.toArray(String[]::new));
     }
 
     private static String specification() {

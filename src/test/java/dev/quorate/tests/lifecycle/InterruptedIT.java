@@ -33,13 +33,13 @@ class InterruptedIT {
     void interruptedCreationPrintsCommandToResume() throws Exception {
         var cluster = quorate.cluster("typed", "3.6.16");
         var command = "quorate cluster create typed --local 1";
-        var typing = type(command);
+        var typing = startInTerminal(command);
         await(typing, () -> cluster.journalLines() > 2);
 
         pressCtrlC(typing);
 
-        assertThat(said()).contains("error: interrupted", "next:  " + command);
-        quorate.done("cluster", "create", "typed", "--local", "1");
+        assertThat(output()).contains("error: interrupted", "next:  " + command);
+        quorate.succeed("cluster", "create", "typed", "--local", "1");
     }
 
     /// The backup store accepts the connection but never responds.
@@ -51,20 +51,20 @@ class InterruptedIT {
             var command =
                     "quorate backup now -c kept --store s3://bucket/kept --s3-region here"
                             + " --s3-endpoint http://127.0.0.1:%d".formatted(store.getLocalPort());
-            var typing = type(command);
+            var typing = startInTerminal(command);
             try (var _ = store.accept()) {
                 pressCtrlC(typing);
             }
 
-            assertThat(said())
+            assertThat(output())
                     .contains("error: interrupted", "No backup was created", "next:  " + command);
         }
     }
 
     /// Runs a command in a pseudo-terminal.
-    private Process type(String command) throws IOException {
+    private Process startInTerminal(String command) throws IOException {
         // Background jobs of a shell ignore SIGINT, and child processes inherit that.
-        return begin("", "env", "--default-signal=INT", "script", "-qec", command, "/dev/null");
+        return start("", "env", "--default-signal=INT", "script", "-qec", command, "/dev/null");
     }
 
     private static void pressCtrlC(Process typing) throws IOException, InterruptedException {
@@ -77,17 +77,17 @@ class InterruptedIT {
     @Tag("full")
     void terminatedDemoCleansUp() throws Exception {
         var stage = Files.createDirectory(directory.resolve("stage"));
-        var demo = begin("-Djava.io.tmpdir=" + stage, "quorate", "demo");
+        var demo = start("-Djava.io.tmpdir=" + stage, "quorate", "demo");
         await(demo, () -> !MemberProcess.under(stage).isEmpty());
 
         demo.destroy();
 
         assertThat(demo.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS)).isTrue();
-        assertThat(MemberProcess.under(stage)).as(said()).isEmpty();
-        assertThat(stage).as(said()).isEmptyDirectory();
+        assertThat(MemberProcess.under(stage)).as(output()).isEmpty();
+        assertThat(stage).as(output()).isEmptyDirectory();
     }
 
-    private Process begin(String javaOptions, String... command) throws IOException {
+    private Process start(String javaOptions, String... command) throws IOException {
         var builder =
                 new ProcessBuilder(command)
                         .redirectErrorStream(true)
@@ -96,9 +96,10 @@ class InterruptedIT {
         builder.environment().put("QUORATE_JAVA_OPTS", javaOptions);
         builder.environment().put("AWS_ACCESS_KEY_ID", S3Server.ACCESS_KEY_ID);
         builder.environment().put("AWS_SECRET_ACCESS_KEY", S3Server.SECRET_ACCESS_KEY);
-        builder.environment().merge("PATH", Quorate.programs() + ":", (old, ours) -> ours + old);
+        builder.environment()
+                .merge("PATH", Quorate.binDirectory() + ":", (old, ours) -> ours + old);
         if (command[0].equals("quorate")) {
-            builder.command().set(0, Quorate.programs().resolve("quorate").toString());
+            builder.command().set(0, Quorate.binDirectory().resolve("quorate").toString());
         }
         return builder.start();
     }
@@ -108,10 +109,10 @@ class InterruptedIT {
                 .atMost(DEADLINE)
                 .pollInterval(Duration.ofMillis(5))
                 .until(() -> !process.isAlive() || point.call());
-        assertThat(process.isAlive()).as(said()).isTrue();
+        assertThat(process.isAlive()).as(output()).isTrue();
     }
 
-    private String said() throws IOException {
+    private String output() throws IOException {
         return Files.readString(directory.resolve("said"));
     }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.tests.fixture.Leftovers;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.fixture.Writer;
+import dev.quorate.tests.fixture.RecordingWriter;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -33,7 +33,7 @@ class KilledCommandIT {
 
     @RegisterExtension private static final Quorate QUORATE = Quorate.forTheClass();
 
-    private static ManagedCluster standing() {
+    private static ManagedCluster sharedCluster() {
         return QUORATE.cluster("standing", "3.6.16");
     }
 
@@ -56,14 +56,14 @@ class KilledCommandIT {
                 new String[] {
                     "cluster", "create", cluster.name(), "--local", "3", "--etcd-version", "3.6.16"
                 };
-        var first = QUORATE.begin(command);
+        var first = QUORATE.start(command);
         var reached =
-                first.reaches(
+                first.awaitCondition(
                         () -> Files.exists(cluster.directory()) && cluster.journalLines() >= lines);
         first.kill();
         assertThat(reached).as("killed at line %d", lines).isTrue();
 
-        QUORATE.done(command);
+        QUORATE.succeed(command);
 
         expect(cluster, 3, lines);
         cluster.remove();
@@ -71,9 +71,9 @@ class KilledCommandIT {
 
     @Test
     void repeatingKilledReplaceReplacesOneMember() throws Exception {
-        var cluster = standing();
+        var cluster = sharedCluster();
         var status = cluster.status();
-        try (var writer = Writer.to(cluster)) {
+        try (var writer = RecordingWriter.to(cluster)) {
             for (var lines = 1; lines < LINES_REPLACE; lines++) {
                 var victim = status.path("members").path(lines % 3);
                 killAndRepeat(
@@ -89,7 +89,7 @@ class KilledCommandIT {
                 assertThat(ManagedCluster.each(status, "id"))
                         .as("killed at line %d", lines)
                         .doesNotContain(victim.path("id").asString());
-                goOn(writer, status);
+                redirectAndAwaitProgress(writer, status);
             }
             writer.verifyAllPresent(cluster);
         }
@@ -97,37 +97,38 @@ class KilledCommandIT {
 
     @Test
     void repeatingKilledScaleReachesTargetSize() throws Exception {
-        try (var writer = Writer.to(standing())) {
+        try (var writer = RecordingWriter.to(sharedCluster())) {
             for (var lines = 1; lines < LINES_GROW; lines++) {
                 killScale(writer, 5, lines);
                 // Shrinking has fewer lines, so cycle through them.
                 killScale(writer, 3, 1 + lines % (LINES_SHRINK - 1));
             }
-            writer.verifyAllPresent(standing());
+            writer.verifyAllPresent(sharedCluster());
         }
     }
 
-    private static void killScale(Writer writer, int voters, int lines)
+    private static void killScale(RecordingWriter writer, int voters, int lines)
             throws IOException, InterruptedException {
-        killAndRepeat(lines, "cluster", "scale", "" + voters, "-c", standing().name(), "--yes");
+        killAndRepeat(
+                lines, "cluster", "scale", "" + voters, "-c", sharedCluster().name(), "--yes");
 
-        goOn(writer, expect(standing(), voters, lines));
+        redirectAndAwaitProgress(writer, expect(sharedCluster(), voters, lines));
     }
 
     private static void killAndRepeat(long lines, String... command)
             throws IOException, InterruptedException {
-        var cluster = standing();
+        var cluster = sharedCluster();
         // The quarantined data of dozens of members would fill a small disk.
-        cluster.deleteAsides();
+        cluster.deleteQuarantinedData();
         var before = cluster.journalLines();
-        var first = QUORATE.begin(command);
-        var reached = first.reaches(() -> cluster.journalLines() >= before + lines);
+        var first = QUORATE.start(command);
+        var reached = first.awaitCondition(() -> cluster.journalLines() >= before + lines);
         first.kill();
         assertThat(reached).as("killed at line %d", lines).isTrue();
-        QUORATE.done(command);
+        QUORATE.succeed(command);
     }
 
-    private static void goOn(Writer writer, JsonNode status) {
+    private static void redirectAndAwaitProgress(RecordingWriter writer, JsonNode status) {
         writer.redirect(ManagedCluster.members(status).map(ManagedCluster::endpoint).toList());
         writer.awaitProgress();
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.tests.fixture.Leftovers;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.fixture.Writer;
+import dev.quorate.tests.fixture.RecordingWriter;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,7 +35,7 @@ class LostDiskIT {
     private void replacesAWipedMember(String version) throws Exception {
         var cluster = quorate.create("disk", 3, version);
         var ids = ManagedCluster.each(cluster.status(), "id");
-        try (var writer = Writer.to(cluster)) {
+        try (var writer = RecordingWriter.to(cluster)) {
             cluster.wipe("local-2");
 
             quorate.run("member", "start", "disk-2", "-c", "disk")
@@ -53,7 +53,7 @@ class LostDiskIT {
                     .containsExactly("HEALTHY", "LOST", "HEALTHY");
 
             quorate.run("member", "replace", "disk-2", "-c", "disk").expectRefusal(7, "--yes");
-            quorate.done("member", "replace", "disk-2", "-c", "disk", "--yes");
+            quorate.succeed("member", "replace", "disk-2", "-c", "disk", "--yes");
 
             var status = cluster.status();
             assertThat(status.path("health").asString()).isEqualTo("HEALTHY");
@@ -65,7 +65,8 @@ class LostDiskIT {
                     .doesNotContain(ids.get(1));
             Leftovers.expectNone(cluster, List.of("local-1", "local-2", "local-3"));
             var quarantined =
-                    quorate.done("member", "quarantine", "list", "-c", "disk", "-o", "json").json();
+                    quorate.succeed("member", "quarantine", "list", "-c", "disk", "-o", "json")
+                            .json();
             assertThat(quarantined.path("items").size()).isEqualTo(1);
             assertThat(quarantined.path("items").path(0).path("host").asString())
                     .isEqualTo("local-2");

@@ -6,7 +6,7 @@ import dev.quorate.tests.fixture.Leftovers;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.fixture.Writer;
+import dev.quorate.tests.fixture.RecordingWriter;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -23,10 +23,10 @@ class MemberCommandsIT {
     @Test
     void memberChangesLoseNoAcknowledgedWrite() throws Exception {
         var cluster = quorate.create(NAME, 3, "3.6.16");
-        try (var writer = Writer.to(cluster)) {
+        try (var writer = RecordingWriter.to(cluster)) {
             movesTheLeadership(cluster);
             promotesLearnerOfInterruptedAdd(cluster);
-            quorate.done("member", "remove", "single-4", "-c", NAME, "--yes");
+            quorate.succeed("member", "remove", "single-4", "-c", NAME, "--yes");
             expectVoters(cluster, 3);
             addsAVoterAndWarns(cluster);
             purgesQuarantinedData();
@@ -43,17 +43,18 @@ class MemberCommandsIT {
     private void movesTheLeadership(ManagedCluster cluster) {
         var before = cluster.status().path("leader").asString();
 
-        quorate.done("cluster", "leader", "move", "-c", NAME);
+        quorate.succeed("cluster", "leader", "move", "-c", NAME);
 
         assertThat(cluster.status().path("leader").asString()).isNotEmpty().isNotEqualTo(before);
     }
 
     private void promotesLearnerOfInterruptedAdd(ManagedCluster cluster) throws IOException {
-        var adding = quorate.begin("member", "add", "-c", NAME, "--yes");
-        assertThat(adding.reaches(() -> cluster.hasDone("StartMember", "single-4"))).isTrue();
+        var adding = quorate.start("member", "add", "-c", NAME, "--yes");
+        assertThat(adding.awaitCondition(() -> cluster.hasCompletedStep("StartMember", "single-4")))
+                .isTrue();
         adding.kill();
 
-        quorate.done("member", "promote", "single-4", "-c", NAME, "--yes");
+        quorate.succeed("member", "promote", "single-4", "-c", NAME, "--yes");
 
         expectVoters(cluster, 4);
     }
@@ -63,18 +64,21 @@ class MemberCommandsIT {
 
         assertThat(added.err()).contains("4 voters tolerate no more failures than 3");
         expectVoters(cluster, 4);
-        assertThat(quorate.done("member", "logs", "single-5", "-c", NAME, "-n", "5").out().lines())
+        assertThat(
+                        quorate.succeed("member", "logs", "single-5", "-c", NAME, "-n", "5")
+                                .out()
+                                .lines())
                 .hasSize(5);
     }
 
     private void purgesQuarantinedData() {
         var quarantined =
-                quorate.done("member", "quarantine", "list", "-c", NAME, "-o", "json")
+                quorate.succeed("member", "quarantine", "list", "-c", NAME, "-o", "json")
                         .json()
                         .path("items")
                         .path(0);
 
-        quorate.done(
+        quorate.succeed(
                 "member",
                 "quarantine",
                 "purge",
@@ -85,7 +89,7 @@ class MemberCommandsIT {
                 "--confirm",
                 NAME);
 
-        assertThat(quorate.done("member", "quarantine", "list", "-c", NAME).out())
+        assertThat(quorate.succeed("member", "quarantine", "list", "-c", NAME).out())
                 .doesNotContain(quarantined.path("name").asString());
     }
 

@@ -14,12 +14,12 @@ class OldestEtcdIT {
     @Test
     void createsBacksUpAndRestoresACluster() throws Exception {
         var old = quorate.create("old", 3, "3.4.23");
-        quorate.done("cluster", "status", "old");
+        quorate.succeed("cluster", "status", "old");
         old.etcdctl(old.endpoints().getFirst(), "put", "greeting", "hello");
-        quorate.done("backup", "now", "-c", "old");
-        quorate.done("cluster", "destroy", "old", "--confirm", "old");
+        quorate.succeed("backup", "now", "-c", "old");
+        quorate.succeed("cluster", "destroy", "old", "--confirm", "old");
 
-        quorate.done(
+        quorate.succeed(
                 "restore", "run", "-c", "old", "--latest", "--as", "new", "--local", "1", "--yes");
 
         var restored = quorate.cluster("new", "3.4.23");

@@ -6,7 +6,7 @@ import dev.quorate.tests.fixture.Leftovers;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.fixture.Writer;
+import dev.quorate.tests.fixture.RecordingWriter;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -26,22 +26,22 @@ import java.util.List;
 class PowerCutIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
-    private final List<Process> strangers = new ArrayList<>();
+    private final List<Process> unrelatedProcesses = new ArrayList<>();
 
     @AfterEach
-    void endStrangers() {
-        strangers.forEach(Process::destroyForcibly);
+    void killUnrelatedProcesses() {
+        unrelatedProcesses.forEach(Process::destroyForcibly);
     }
 
     @Test
     void applyRestartsAllMembersWithoutLosingWrites() throws Exception {
         var cluster = quorate.create("power", 3, "3.6.16");
         var before = cluster.status();
-        try (var writer = Writer.to(cluster)) {
+        try (var writer = RecordingWriter.to(cluster)) {
             cutPower();
             quorate.run("cluster", "status", "power", "--deadline", "10s").expect(10);
 
-            quorate.done("cluster", "apply", "-c", "power", "--yes");
+            quorate.succeed("cluster", "apply", "-c", "power", "--yes");
 
             expectSameCluster(before, cluster.status());
             writer.awaitProgress();
@@ -54,33 +54,33 @@ class PowerCutIT {
     void restartsMembersInAnyOrderAndIgnoresReusedPids() throws Exception {
         var cluster = quorate.create("power", 3, "3.6.16");
         var before = cluster.status();
-        try (var writer = Writer.to(cluster)) {
+        try (var writer = RecordingWriter.to(cluster)) {
             cutPower();
             for (var member : List.of("power-3", "power-1", "power-2")) {
-                quorate.done("member", "start", member, "-c", "power");
+                quorate.succeed("member", "start", member, "-c", "power");
             }
             expectSameCluster(before, cluster.status());
             writer.awaitProgress();
 
             cutPower();
-            quorate.done("member", "start", "-c", "power");
+            quorate.succeed("member", "start", "-c", "power");
             expectSameCluster(before, cluster.status());
             writer.awaitProgress();
             writer.verifyAllPresent(cluster);
         }
 
-        var stranger = stranger();
+        var unrelatedProcess = unrelatedProcess();
         cluster.process("local-1").kill();
-        namePid(cluster, "local-1", stranger);
-        quorate.done("member", "stop", "power-1", "-c", "power", "--yes");
-        assertThat(stranger.isAlive()).isTrue();
-        quorate.done("member", "start", "power-1", "-c", "power");
+        writePidFile(cluster, "local-1", unrelatedProcess);
+        quorate.succeed("member", "stop", "power-1", "-c", "power", "--yes");
+        assertThat(unrelatedProcess.isAlive()).isTrue();
+        quorate.succeed("member", "start", "power-1", "-c", "power");
         expectSameCluster(before, cluster.status());
 
         // A running member is found even if its pid file names an unrelated process.
-        namePid(cluster, "local-2", stranger);
-        quorate.done("cluster", "destroy", "power", "--confirm", "power");
-        assertThat(stranger.isAlive()).isTrue();
+        writePidFile(cluster, "local-2", unrelatedProcess);
+        quorate.succeed("cluster", "destroy", "power", "--confirm", "power");
+        assertThat(unrelatedProcess.isAlive()).isTrue();
         Leftovers.expectNone(cluster, List.of());
     }
 
@@ -91,21 +91,21 @@ class PowerCutIT {
         members.forEach(MemberProcess::kill);
     }
 
-    private Process stranger() throws IOException {
-        var stranger = new ProcessBuilder("sleep", "600").start();
-        strangers.add(stranger);
-        return stranger;
+    private Process unrelatedProcess() throws IOException {
+        var unrelatedProcess = new ProcessBuilder("sleep", "600").start();
+        unrelatedProcesses.add(unrelatedProcess);
+        return unrelatedProcess;
     }
 
     /// Writes a valid pid file that names an unrelated process.
-    private static void namePid(ManagedCluster cluster, String host, Process stranger)
+    private static void writePidFile(ManagedCluster cluster, String host, Process unrelatedProcess)
             throws IOException {
-        var stat = Files.readString(Path.of("/proc", "" + stranger.pid(), "stat"));
+        var stat = Files.readString(Path.of("/proc", "" + unrelatedProcess.pid(), "stat"));
         var startTime = stat.substring(stat.lastIndexOf(')') + 2).split(" ")[19];
         var boot = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
         var file = cluster.dataDirectory(host).resolveSibling(host + ".pid");
         assertThat(file).exists();
-        Files.writeString(file, "%d%n%s%n%s%n".formatted(stranger.pid(), startTime, boot));
+        Files.writeString(file, "%d%n%s%n%s%n".formatted(unrelatedProcess.pid(), startTime, boot));
     }
 
     private static void expectSameCluster(JsonNode before, JsonNode after) {

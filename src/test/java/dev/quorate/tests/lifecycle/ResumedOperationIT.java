@@ -2,7 +2,7 @@ package dev.quorate.tests.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.tests.fixture.InProcess;
+import dev.quorate.tests.fixture.InProcessCli;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -16,16 +16,16 @@ import java.util.regex.Pattern;
 class ResumedOperationIT {
     @TempDir private Path directory;
 
-    private InProcess quorate;
+    private InProcessCli quorate;
 
     @BeforeEach
     void home() {
-        quorate = new InProcess(directory.resolve("home"));
+        quorate = new InProcessCli(directory.resolve("home"));
     }
 
     @AfterEach
     void destroy() {
-        quorate.done("cluster", "destroy", "dev", "--confirm", "dev");
+        quorate.succeed("cluster", "destroy", "dev", "--confirm", "dev");
     }
 
     @Test
@@ -44,16 +44,16 @@ class ResumedOperationIT {
         stopped.expect(14);
         var id = id(stopped.err());
 
-        assertThat(quorate.done("ops", "list").out())
+        assertThat(quorate.succeed("ops", "list").out())
                 .contains(id, "cluster create dev", "INTERRUPTED");
-        assertThat(quorate.done("ops", "show", id).out()).contains("cluster create dev by ");
+        assertThat(quorate.succeed("ops", "show", id).out()).contains("cluster create dev by ");
 
-        quorate.done("ops", "resume", id, "--yes");
+        quorate.succeed("ops", "resume", id, "--yes");
 
-        assertThat(quorate.done("cluster", "status", "-c", "dev", "--deadline", "10s").out())
+        assertThat(quorate.succeed("cluster", "status", "-c", "dev", "--deadline", "10s").out())
                 .contains("HEALTHY");
-        assertThat(quorate.done("ops", "list").out()).contains(id, "CLOSED");
-        assertThat(quorate.done("ops", "show", id, "-o", "json").out())
+        assertThat(quorate.succeed("ops", "list").out()).contains(id, "CLOSED");
+        assertThat(quorate.succeed("ops", "show", id, "-o", "json").out())
                 .contains("all hosts were empty", "\"state\" : \"CLOSED\"");
         assertThat(quorate.run("ops", "resume", id, "--yes").expect(6).err())
                 .contains("already finished (1/1 members healthy)");

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.tests.fixture.Leftovers;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.fixture.Writer;
+import dev.quorate.tests.fixture.RecordingWriter;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,9 +33,9 @@ class ScaleIT {
 
     private void growsAndShrinks(String version, List<Integer> sizes) throws Exception {
         var cluster = quorate.create("size", 1, version);
-        try (var writer = Writer.to(cluster)) {
+        try (var writer = RecordingWriter.to(cluster)) {
             for (var voters : sizes) {
-                quorate.done("cluster", "scale", "" + voters, "-c", "size", "--yes");
+                quorate.succeed("cluster", "scale", "" + voters, "-c", "size", "--yes");
 
                 var status = cluster.status();
                 assertThat(status.path("health").asString()).isEqualTo("HEALTHY");

@@ -2,7 +2,7 @@ package dev.quorate.tests.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.tests.fixture.InProcess;
+import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.Ports;
 
 import org.junit.jupiter.api.Test;
@@ -30,12 +30,12 @@ class UnknownFlagIT {
     })
     void createReportsFlagLocationAndCreatesNothing(String version, String flag, String remedy)
             throws IOException {
-        var file = specification(version, flag);
+        var file = writeSpec(version, flag);
         var home = directory.resolve("home");
 
         for (var more : new String[] {"--yes", "--dry-run"}) {
             var created =
-                    new InProcess(home)
+                    new InProcessCli(home)
                             .run("cluster", "create", "dev", "-f", file.toString(), more);
 
             assertThat(created.exitCode()).isEqualTo(2);
@@ -50,15 +50,11 @@ class UnknownFlagIT {
 
     @Test
     void planAndApplyRejectUnknownFlag() throws IOException {
-        var home = new InProcess(directory.resolve("home"));
-        home.done(
-                "cluster",
-                "create",
-                "dev",
-                "-f",
-                specification("3.6.16", "snapshot-count").toString());
+        var home = new InProcessCli(directory.resolve("home"));
+        home.succeed(
+                "cluster", "create", "dev", "-f", writeSpec("3.6.16", "snapshot-count").toString());
         try {
-            var file = specification("3.6.16", "snapshot-cuont");
+            var file = writeSpec("3.6.16", "snapshot-cuont");
 
             for (var verb : new String[] {"plan", "apply"}) {
                 var refused = home.run("cluster", verb, "-c", "dev", "-f", file.toString());
@@ -67,11 +63,11 @@ class UnknownFlagIT {
                 assertThat(refused.err()).contains(":15:7: ", "did you mean snapshot-count?");
             }
         } finally {
-            home.done("cluster", "destroy", "dev", "--confirm", "dev");
+            home.succeed("cluster", "destroy", "dev", "--confirm", "dev");
         }
     }
 
-    private Path specification(String version, String flag) throws IOException {
+    private Path writeSpec(String version, String flag) throws IOException {
         return Files.writeString(
                 directory.resolve(flag + ".yaml"),
                 """

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.fixture.Writer;
+import dev.quorate.tests.fixture.RecordingWriter;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Tests that the [Writer] fixture detects lost writes.
+/// Tests that the [RecordingWriter] fixture detects lost writes.
 class WriterIT {
     @RegisterExtension private static final Quorate QUORATE = Quorate.forTheClass();
 
@@ -26,7 +26,7 @@ class WriterIT {
 
     @Test
     void reportsNoLossWhenAllWritesArePresent() throws Exception {
-        try (var writer = Writer.to(cluster())) {
+        try (var writer = RecordingWriter.to(cluster())) {
             writer.verifyAllPresent(cluster());
             assertThat(writer.acknowledged()).isPositive();
         }
@@ -34,7 +34,7 @@ class WriterIT {
 
     @Test
     void reportsDeletedAndModifiedWrites() throws Exception {
-        try (var writer = Writer.to(cluster())) {
+        try (var writer = RecordingWriter.to(cluster())) {
             writer.stop();
             var endpoint = cluster().endpoints().getFirst();
             var mine = writer.keys();

@@ -2,7 +2,7 @@ package dev.quorate.tests.looks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
@@ -43,7 +43,7 @@ class DrillIT {
 
     private static Path programs() {
         try {
-            var real = EtcdPrograms.of(VERSION).directory();
+            var real = EtcdTestBinaries.of(VERSION).directory();
             var directory =
                     Files.createTempDirectory(Path.of("target"), "drill-tool-").toRealPath();
             for (var program : new String[] {"etcd", "etcdctl"}) {
@@ -76,7 +76,7 @@ class DrillIT {
     }
 
     private static String backUp() throws Exception {
-        return QUORATE.done("backup", "now", "-c", Watched.NAME, "-o", "json")
+        return QUORATE.succeed("backup", "now", "-c", Watched.NAME, "-o", "json")
                 .json()
                 .path("id")
                 .asString();
@@ -101,17 +101,17 @@ class DrillIT {
 
     @Test
     void whatAKilledDrillLeftIsEndedAndRemovedByTheNext() throws Exception {
-        var killed = QUORATE.begin("dr", "drill", "-c", Watched.NAME);
+        var killed = QUORATE.start("dr", "drill", "-c", Watched.NAME);
         // etcd's own restore tool works on the same directory before the member does.
         var serving =
-                killed.reaches(() ->
+                killed.awaitCondition(() ->
                         MemberProcess.under(drills()).stream()
                                 .anyMatch(found -> found.program().equals("etcd")));
         killed.kill();
         assertThat(serving).isTrue();
         assertThat(MemberProcess.under(drills())).hasSize(1);
 
-        QUORATE.done("dr", "drill", "-c", Watched.NAME);
+        QUORATE.succeed("dr", "drill", "-c", Watched.NAME);
 
         // An ended process without a parent may stay for a while, with no arguments.
         expectNothingLeft();
@@ -122,7 +122,7 @@ class DrillIT {
     void aClusterThatServesSomethingElseFailsTheDrillAndEarnsNoLevel() throws Exception {
         cluster.etcdctl(cluster.endpoints().getFirst(), "put", "key", "other");
         var other = backUp();
-        QUORATE.done(
+        QUORATE.succeed(
                 "restore",
                 "run",
                 "-c",
@@ -155,12 +155,12 @@ class DrillIT {
         assertThat(last().path("passed").asBoolean()).isFalse();
         assertThat(QUORATE.run("dr", "status", "-c", Watched.NAME).exitCode()).isEqualTo(3);
         assertThat(level(other)).isNotEqualTo("restored");
-        QUORATE.done("dr", "drill", "-c", Watched.NAME, "--to-snapshot", other);
+        QUORATE.succeed("dr", "drill", "-c", Watched.NAME, "--to-snapshot", other);
         assertThat(level(other)).isEqualTo("restored");
     }
 
     private static String level(String id) throws Exception {
-        return QUORATE.done("backup", "show", id, "-c", Watched.NAME, "--manifest", "-o", "json")
+        return QUORATE.succeed("backup", "show", id, "-c", Watched.NAME, "--manifest", "-o", "json")
                 .json()
                 .path("verification")
                 .path("level")

@@ -22,10 +22,12 @@ class EscrowIT {
         var home = root.resolve("home");
         try (var watched =
                 Watched.start(home, "-f", sealed.specification(home, 1, "").toString())) {
-            watched.quorate.done("backup", "now", "-c", Watched.NAME);
+            watched.quorate.succeed("backup", "now", "-c", Watched.NAME);
             var script =
                     Commands.unpackingEscrow(
-                                    watched.quorate.done("dr", "runbook", "-c", Watched.NAME).out())
+                                    watched.quorate
+                                            .succeed("dr", "runbook", "-c", Watched.NAME)
+                                            .out())
                             .replace("recovery.txt", sealed.recovery().toString());
             var genuine = home.resolve("store").resolve(Watched.NAME).resolve("escrow.age");
             var forged = root.resolve("forged.age");
@@ -53,7 +55,7 @@ class EscrowIT {
                 sealed.shell(script.replace("escrow.age", genuine.toString()));
                 assertThat(directory.resolve("cluster.yaml"))
                         .hasSameTextualContentAs(kept.resolve("cluster.yaml"));
-                watched.quorate.done("backup", "list", "-c", Watched.NAME);
+                watched.quorate.succeed("backup", "list", "-c", Watched.NAME);
             } finally {
                 sealed.shell("rm -rf '%s' && mv '%s' '%s'".formatted(directory, kept, directory));
             }

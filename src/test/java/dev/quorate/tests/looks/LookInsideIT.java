@@ -66,7 +66,7 @@ class LookInsideIT {
     void tellsWhatHappenedToAKeyThatIsGoneAndCompacted() {
         var log =
                 watched.quorate
-                        .done(
+                        .succeed(
                                 "backup",
                                 "log",
                                 "-c",
@@ -100,7 +100,7 @@ class LookInsideIT {
     private static List<String> changesOfTheSecret(String limit, String time) {
         var log =
                 watched.quorate
-                        .done(
+                        .succeed(
                                 "backup",
                                 "log",
                                 "-c",
@@ -121,12 +121,14 @@ class LookInsideIT {
     @Test
     void printsKeysThatAreNoTextSoThatTheyCanBeTyped() {
         var table =
-                watched.quorate.done("backup", "log", "-c", Watched.NAME, "--prefix", "odd").out();
+                watched.quorate
+                        .succeed("backup", "log", "-c", Watched.NAME, "--prefix", "odd")
+                        .out();
 
         assertThat(table).contains("odd\\x01key").doesNotContain("\u0001");
         assertThat(
                         watched.quorate
-                                .done(
+                                .succeed(
                                         "backup",
                                         "log",
                                         "-c",
@@ -143,7 +145,7 @@ class LookInsideIT {
     @Test
     void findsTheBurstOfDeletionsAndTheRevisionBefore() {
         var found =
-                watched.quorate.done(
+                watched.quorate.succeed(
                         "backup",
                         "find",
                         "-c",
@@ -168,7 +170,7 @@ class LookInsideIT {
     void countsByKindOfObjectWhatABackupHolds() {
         var contents =
                 watched.quorate
-                        .done(
+                        .succeed(
                                 "backup",
                                 "show",
                                 backup.path("id").asString(),

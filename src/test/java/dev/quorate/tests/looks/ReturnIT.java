@@ -74,9 +74,9 @@ class ReturnIT {
     @Test
     @Order(1)
     void writesKeysAsTheyWereToAFileThatOnlyItsOwnerReads() throws Exception {
-        assertThat(watched.quorate.done(keys()).out().lines()).hasSize(KEYS + 1);
+        assertThat(watched.quorate.succeed(keys()).out().lines()).hasSize(KEYS + 1);
         var file = root.resolve("keys.jsonl");
-        watched.quorate.done(keys("--to-file", file.toString()));
+        watched.quorate.succeed(keys("--to-file", file.toString()));
 
         assertThat(Files.readAllLines(file)).hasSize(KEYS);
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
@@ -100,7 +100,7 @@ class ReturnIT {
     void bringsBackWhatIsMissingAndTouchesNothingElse() throws Exception {
         var outcome =
                 watched.quorate
-                        .done(
+                        .succeed(
                                 keys(
                                         "--into",
                                         Watched.NAME,
@@ -117,11 +117,12 @@ class ReturnIT {
         assertThat(watched.keys.get("config/0")).contains(value("new"));
         assertThat(watched.keys.get("config/7")).contains(value("old 7"));
         assertThat(watched.keys.get("other")).contains(value("changed"));
-        watched.quorate.done(keys("--into", Watched.NAME, "--on-conflict", "overwrite", "--yes"));
+        watched.quorate.succeed(
+                keys("--into", Watched.NAME, "--on-conflict", "overwrite", "--yes"));
         assertThat(watched.keys.get("config/0")).contains(value("old 0"));
         assertThat(watched.keys.get("config/since")).contains(value("since"));
         assertThat(watched.keys.get("other")).contains(value("changed"));
-        assertThat(watched.quorate.done("cluster", "history", Watched.NAME, "--steps").out())
+        assertThat(watched.quorate.succeed("cluster", "history", Watched.NAME, "--steps").out())
                 .containsPattern(
                         "restore keys -c dev --prefix config/ --to-revision [0-9a-f]{16}-\\w+@"
                                 + before)
@@ -137,7 +138,7 @@ class ReturnIT {
 
         var drill =
                 watched.quorate
-                        .done(
+                        .succeed(
                                 "dr",
                                 "drill",
                                 "-c",
@@ -152,7 +153,8 @@ class ReturnIT {
         assertThat(drill.path("keys").asLong()).isEqualTo(KEYS + 1);
         assertThat(drill.path("seconds").path("total").asDouble()).isPositive();
         assertNothingIsLeft();
-        var status = watched.quorate.done("dr", "status", "-c", Watched.NAME, "-o", "json").json();
+        var status =
+                watched.quorate.succeed("dr", "status", "-c", Watched.NAME, "-o", "json").json();
         assertThat(status.path("items").get(0)).isEqualTo(drill);
         assertThat(status.path("lastAgeSeconds").asLong()).isNotNegative();
         // What a restore is said to take is what this one took.
@@ -168,7 +170,7 @@ class ReturnIT {
 
     private static JsonNode estimate() {
         return watched.quorate
-                .done(
+                .succeed(
                         "restore",
                         "plan",
                         "-c",
@@ -188,11 +190,11 @@ class ReturnIT {
     @Test
     @Order(5)
     void everyCommandOfTheRunbookExists() throws Exception {
-        var book = watched.quorate.done("dr", "runbook", "-c", Watched.NAME).out();
+        var book = watched.quorate.succeed("dr", "runbook", "-c", Watched.NAME).out();
 
         assertThat(book).contains("revisions 1 to ").contains("Last drill").contains("passed");
         for (var command : Commands.of(book)) {
-            watched.quorate.done(Commands.helpOf(command));
+            watched.quorate.succeed(Commands.helpOf(command));
         }
         assertThat(Commands.of(book)).hasSizeGreaterThan(15);
     }
@@ -217,7 +219,7 @@ class ReturnIT {
         var drills = watched.quorate.home().resolve("drills");
         assertThat(MemberProcess.under(drills)).isEmpty();
         assertThat(drills.resolve(Watched.NAME)).doesNotExist();
-        JsonNode clusters = watched.quorate.done("cluster", "list", "-o", "json").json();
+        JsonNode clusters = watched.quorate.succeed("cluster", "list", "-o", "json").json();
         assertThat(clusters.path("items")).hasSize(1);
     }
 }

@@ -9,7 +9,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.state.file.StateDirectory;
-import dev.quorate.tests.fixture.InProcess;
+import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.S3Server;
 
@@ -95,7 +95,7 @@ class RunbookIT {
         }
 
         private String book() {
-            return watched.quorate.done("dr", "runbook", "-c", Watched.NAME).out();
+            return watched.quorate.succeed("dr", "runbook", "-c", Watched.NAME).out();
         }
 
         private List<List<String>> chapter(String heading) {
@@ -103,7 +103,7 @@ class RunbookIT {
         }
 
         /// Types a command of the book, with the file that its placeholder stands for.
-        private String type(InProcess by, List<String> command) {
+        private String type(InProcessCli by, List<String> command) {
             var words = new ArrayList<>(command);
             sealed.ifPresent(keys ->
                     Collections.replaceAll(words, "identity.txt", keys.identity().toString()));
@@ -177,7 +177,7 @@ class RunbookIT {
             keys.add("--yes");
             type(keys);
             assertThat(watched.keys.get("app/2")).contains(value("kept 2"));
-            assertThat(watched.quorate.done("cluster", "history", Watched.NAME, "--steps").out())
+            assertThat(watched.quorate.succeed("cluster", "history", Watched.NAME, "--steps").out())
                     .containsPattern(
                             "restore keys -c dev --prefix app/ --to-revision [0-9a-f]{16}-\\w+@"
                                     + before)
@@ -254,7 +254,7 @@ class RunbookIT {
 
         private void comesBackElsewhere(String place, List<List<String>> commands)
                 throws Exception {
-            var elsewhere = new InProcess(root.resolve(place));
+            var elsewhere = new InProcessCli(root.resolve(place));
             assertThat(commands).hasSize(3);
             commands.forEach(command -> type(elsewhere, command));
             expectKey(elsewhere, "dev-new", "app/0");
@@ -318,7 +318,7 @@ class RunbookIT {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private static void expectKey(InProcess manager, String name, String key) throws Exception {
+    private static void expectKey(InProcessCli manager, String name, String key) throws Exception {
         var home = StateDirectory.open(manager.home());
         try (var cluster =
                         Cluster.open(
@@ -332,7 +332,7 @@ class RunbookIT {
         }
     }
 
-    private static void destroy(InProcess manager, String name) {
-        manager.done("cluster", "destroy", name, "--confirm", name);
+    private static void destroy(InProcessCli manager, String name) {
+        manager.succeed("cluster", "destroy", name, "--confirm", name);
     }
 }

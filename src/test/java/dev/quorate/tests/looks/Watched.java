@@ -16,9 +16,9 @@ import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.file.StateDirectory;
 import dev.quorate.tests.fixture.EtcdProcesses;
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Etcdctl;
-import dev.quorate.tests.fixture.InProcess;
+import dev.quorate.tests.fixture.InProcessCli;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,7 +34,7 @@ final class Watched implements AutoCloseable {
     private static final String VERSION = "3.6.16";
     private static final Duration DEADLINE = Duration.ofSeconds(60);
 
-    final InProcess quorate;
+    final InProcessCli quorate;
     final Cluster cluster;
     final KeyValueClient keys;
     final BackupStore store;
@@ -42,7 +42,7 @@ final class Watched implements AutoCloseable {
     private final Thread thread;
 
     private Watched(
-            InProcess quorate,
+            InProcessCli quorate,
             Cluster cluster,
             KeyValueClient keys,
             BackupStore store,
@@ -61,10 +61,10 @@ final class Watched implements AutoCloseable {
 
     /// @param create how the cluster is created
     static Watched start(Path home, String... create) throws Exception {
-        var quorate = new InProcess(home);
+        var quorate = new InProcessCli(home);
         var command = new ArrayList<>(List.of("cluster", "create", NAME));
         command.addAll(List.of(create));
-        quorate.done(command.toArray(String[]::new));
+        quorate.succeed(command.toArray(String[]::new));
         var manager = StateDirectory.open(home);
         var cluster =
                 Cluster.open(manager, manager.cluster(NAME).orElseThrow(), InstantSource.system());
@@ -77,7 +77,7 @@ final class Watched implements AutoCloseable {
                 cluster.spec().backup().store().orElse(new StoreAddress.Directory(manager.store()));
         var store = Stores.openOrCreate(address, StoreSettings.DEFAULT);
         var place =
-                new ClusterArchiver.Place(
+                new ClusterArchiver.Context(
                         store, address, "test", "test", () -> {}, InstantSource.system());
         var settings = ArchiveSettings.DEFAULT.withFlush(Duration.ofMillis(100), 64 << 10);
         var watched =
@@ -96,7 +96,7 @@ final class Watched implements AutoCloseable {
         await("the archiver follows")
                 .atMost(DEADLINE)
                 .pollInterval(Duration.ofMillis(50))
-                .until(() -> archiver.archiver().status().state() == State.FOLLOWING);
+                .until(() -> archiver.archiver().status().state() == State.STREAMING);
     }
 
     private void run() {
@@ -113,7 +113,7 @@ final class Watched implements AutoCloseable {
     String etcdctl(String... arguments) throws Exception {
         var endpoint = Observer.endpoint(cluster.spec().hosts().getFirst());
         var tls = EtcdProcesses.tls(cluster.pki().client(ClusterPki.OWN_CLIENT));
-        return new Etcdctl(EtcdPrograms.of(VERSION), tls).run(endpoint, "", arguments);
+        return new Etcdctl(EtcdTestBinaries.of(VERSION), tls).run(endpoint, "", arguments);
     }
 
     /// Waits until everything up to a revision is in the store.

@@ -2,10 +2,10 @@ package dev.quorate.tests.model;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.quorate.manager.simulation.Bench;
-import dev.quorate.manager.simulation.Move;
-import dev.quorate.manager.simulation.Move.Mode;
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.manager.simulation.ClusterAction;
+import dev.quorate.manager.simulation.ClusterAction.Mode;
+import dev.quorate.manager.simulation.TestCluster;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.model.Gateway.Answer;
 
@@ -24,8 +24,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// A [Bench] that runs real etcd processes on the loopback address.
-final class EtcdBench implements Bench, AutoCloseable {
+/// A [TestCluster] that runs real etcd processes on the loopback address.
+final class EtcdBench implements TestCluster, AutoCloseable {
     private static final Duration ANSWER_DEADLINE = Duration.ofMillis(2_500);
     private static final Duration REST_DEADLINE = Duration.ofSeconds(15);
 
@@ -37,19 +37,19 @@ final class EtcdBench implements Bench, AutoCloseable {
 
     /// How long a state with a running but unavailable member must last, because that member may be
     /// about to exit.
-    private static final Duration LASTING = Duration.ofMillis(400);
+    private static final Duration STABLE_TIME = Duration.ofMillis(400);
 
     /// etcd gives a member one second to respond after it has removed itself.
-    private static final Duration LAST_WORDS = Duration.ofSeconds(2);
+    private static final Duration SELF_REMOVAL_TIMEOUT = Duration.ofSeconds(2);
 
     /// An ID that no member has.
     private static final String FOREIGN = "18193";
 
     private final HttpClient http;
-    private final List<Place> places;
+    private final List<MemberSlot> places;
     private final Map<Integer, String> lastIds = new HashMap<>();
     private final Map<Integer, Long> addedAtSecond = new HashMap<>();
-    private final int founders;
+    private final int initialMembers;
     private final Thread atExit = new Thread(this::killAll);
     private List<Integer> listed;
     private int voters;
@@ -59,63 +59,69 @@ final class EtcdBench implements Bench, AutoCloseable {
     private String term = "";
     private String leader = "";
 
-    private EtcdBench(HttpClient http, List<Place> places, int founders) {
+    private EtcdBench(HttpClient http, List<MemberSlot> places, int initialMembers) {
         this.http = http;
         this.places = places;
-        this.founders = founders;
-        this.listed = IntStream.range(0, founders).boxed().toList();
+        this.initialMembers = initialMembers;
+        this.listed = IntStream.range(0, initialMembers).boxed().toList();
     }
 
     /// Creates a bench.
     ///
     /// @param directory an empty directory, which the caller deletes
-    /// @param founders the number of initial members
+    /// @param initialMembers the number of initial members
     /// @param count the number of member slots
     static EtcdBench of(
-            EtcdPrograms programs, HttpClient http, Path directory, int founders, int count) {
+            EtcdTestBinaries programs,
+            HttpClient http,
+            Path directory,
+            int initialMembers,
+            int count) {
         // A joining member contacts its peers in URL order.
         var ports = IntStream.range(0, 2 * count).map(_ -> Ports.free()).sorted().toArray();
-        var places = new ArrayList<Place>();
+        var places = new ArrayList<MemberSlot>();
         for (var place = 0; place < count; place++) {
-            var name = Move.name(place);
-            places.add(new Place(programs, name, directory, ports[count + place], ports[place]));
+            var name = ClusterAction.name(place);
+            places.add(
+                    new MemberSlot(programs, name, directory, ports[count + place], ports[place]));
         }
-        var bench = new EtcdBench(http, places, founders);
+        var bench = new EtcdBench(http, places, initialMembers);
         Runtime.getRuntime().addShutdownHook(bench.atExit);
         return bench;
     }
 
     @Override
-    public String make(Move move) throws Exception {
+    public String perform(ClusterAction move) throws Exception {
         return switch (move) {
-            case Move.Found() -> found();
-            case Move.Add(var through, var place, var learner) -> add(through, place, learner);
-            case Move.Promote(var through, var place) ->
+            case ClusterAction.Bootstrap() -> bootstrap();
+            case ClusterAction.Add(var through, var place, var learner) ->
+                    add(through, place, learner);
+            case ClusterAction.Promote(var through, var place) ->
                     request(through, "cluster/member/promote", id("ID", place));
-            case Move.Remove(var through, var place) -> remove(through, place);
-            case Move.Lead(var through, var place) ->
+            case ClusterAction.Remove(var through, var place) -> remove(through, place);
+            case ClusterAction.TransferLeadership(var through, var place) ->
                     request(through, "maintenance/transfer-leadership", id("targetID", place));
-            case Move.Put(var through) ->
+            case ClusterAction.Put(var through) ->
                     request(through, "kv/put", "{\"key\":\"a2V5\",\"value\":\"dmFsdWU=\"}");
-            case Move.Kill(var place) -> {
+            case ClusterAction.Kill(var place) -> {
                 places.get(place).kill();
                 yield "";
             }
-            case Move.Stop(var place) -> {
+            case ClusterAction.Stop(var place) -> {
                 places.get(place).stop();
                 yield "";
             }
-            case Move.Wipe(var place) -> {
+            case ClusterAction.Wipe(var place) -> {
                 places.get(place).wipe();
                 yield "";
             }
-            case Move.Start(var place, var mode) -> start(place, mode);
-            case Move.Calm() -> calm();
+            case ClusterAction.Start(var place, var mode) -> start(place, mode);
+            case ClusterAction.Wait() -> calm();
         };
     }
 
-    private String found() throws IOException {
-        for (var place = 0; place < founders; place++) {
+    private String bootstrap() throws IOException {
+        for (var place = 0; place < initialMembers; place++) {
             start(place, Mode.NEW);
         }
         return "";
@@ -134,7 +140,7 @@ final class EtcdBench implements Bench, AutoCloseable {
     /// Adds a member. The ID derives from the URL and the current second, so a second addition
     /// within the same second would be refused for an unrelated reason.
     private String add(int through, int place, boolean learner)
-            throws Disturbed, InterruptedException {
+            throws InconclusiveException, InterruptedException {
         await().atMost(ANSWER_DEADLINE)
                 .pollInSameThread()
                 .until(() -> second() > addedAtSecond.getOrDefault(place, 0L));
@@ -145,17 +151,18 @@ final class EtcdBench implements Bench, AutoCloseable {
                         "{\"peerURLs\":[\"%s\"],\"isLearner\":%s}"
                                 .formatted(places.get(place).peerUrl(), learner));
         addedAtSecond.put(place, second());
-        refuseAgeing();
+        requireYoungConnections();
         return reply;
     }
 
     /// Removes a member. A member that removes itself may exit before it responds.
-    private String remove(int through, int place) throws Disturbed, InterruptedException {
+    private String remove(int through, int place)
+            throws InconclusiveException, InterruptedException {
         var reply = request(through, "cluster/member/remove", id("ID", place));
-        refuseAgeing();
+        requireYoungConnections();
         return through == place
                         && reply.equals(NO_ANSWER)
-                        && places.get(place).endsWithin(LAST_WORDS)
+                        && places.get(place).endsWithin(SELF_REMOVAL_TIMEOUT)
                 ? DONE
                 : reply;
     }
@@ -164,9 +171,9 @@ final class EtcdBench implements Bench, AutoCloseable {
         return System.currentTimeMillis() / 1_000;
     }
 
-    private void refuseAgeing() throws Disturbed {
+    private void requireYoungConnections() throws InconclusiveException {
         if (young && voters > 1 && System.nanoTime() - startedAt > YOUNG.toNanos()) {
-            throw new Disturbed("request sent too long after a member started");
+            throw new InconclusiveException("request sent too long after a member started");
         }
     }
 
@@ -187,7 +194,7 @@ final class EtcdBench implements Bench, AutoCloseable {
                 yield DONE;
             }
             case Answer.Refused(var words) -> words;
-            case Answer.Silence() -> NO_ANSWER;
+            case Answer.NoResponse() -> NO_ANSWER;
         };
     }
 
@@ -195,7 +202,7 @@ final class EtcdBench implements Bench, AutoCloseable {
         var now = new ArrayList<Integer>();
         voters = 0;
         for (var member : members) {
-            var place = Place.of(places, member);
+            var place = MemberSlot.of(places, member);
             now.add(place);
             lastIds.put(place, member.path("ID").asString());
             voters += member.path("isLearner").asBoolean(false) ? 0 : 1;
@@ -208,7 +215,9 @@ final class EtcdBench implements Bench, AutoCloseable {
         if (mode == Mode.NEW) {
             flags.add("--initial-cluster-state=new");
             flags.add("--initial-cluster-token=token");
-            flags.add("--initial-cluster=" + list(IntStream.range(0, founders).boxed().toList()));
+            flags.add(
+                    "--initial-cluster="
+                            + list(IntStream.range(0, initialMembers).boxed().toList()));
         } else {
             flags.add("--initial-cluster-state=existing");
             flags.add("--initial-cluster=" + list(given(place, mode == Mode.SHORT)));
@@ -235,13 +244,13 @@ final class EtcdBench implements Bench, AutoCloseable {
 
     private String list(List<Integer> given) {
         return given.stream()
-                .map(place -> Move.name(place) + "=" + places.get(place).peerUrl())
+                .map(place -> ClusterAction.name(place) + "=" + places.get(place).peerUrl())
                 .collect(Collectors.joining(","));
     }
 
     @Override
-    public String rest(String expected) throws Exception {
-        var coming = new Coming(expected);
+    public String settle(String expected) throws Exception {
+        var coming = new StatePoller(expected);
         try {
             await().atMost(REST_DEADLINE)
                     .pollInSameThread()
@@ -249,19 +258,19 @@ final class EtcdBench implements Bench, AutoCloseable {
                     .pollInterval(Duration.ofMillis(50))
                     .until(coming::arrived);
         } catch (ConditionTimeoutException e) {
-            return coming.seen.told();
+            return coming.seen.description();
         }
         restedAt = System.nanoTime();
         noteTerm(coming.seen, expected);
-        return coming.seen.told();
+        return coming.seen.description();
     }
 
     /// Rejects sequences with a spontaneous election. It resets the leader's replication progress,
     /// on which later steps depend.
-    private void noteTerm(Observed seen, String expected) throws Disturbed {
+    private void noteTerm(ObservedCluster seen, String expected) throws InconclusiveException {
         var leads = leaderIn(expected);
         if (!leads.isEmpty() && leads.equals(leader) && !seen.term().equals(term)) {
-            throw new Disturbed("unexpected election in term " + term);
+            throw new InconclusiveException("unexpected election in term " + term);
         }
         leader = leads;
         term = seen.term();
@@ -273,48 +282,48 @@ final class EtcdBench implements Bench, AutoCloseable {
     }
 
     /// Polls for an expected state.
-    private final class Coming {
+    private final class StatePoller {
         private final String expected;
-        private Observed seen = Observed.NOTHING;
+        private ObservedCluster seen = ObservedCluster.NOTHING;
         private long equalSince;
 
-        Coming(String expected) {
+        StatePoller(String expected) {
             this.expected = expected;
         }
 
         boolean arrived() throws InterruptedException {
-            seen = Observed.of(places, http);
+            seen = ObservedCluster.of(places, http);
             if (!seen.members().isMissingNode()) {
                 remember(seen.members());
             }
             var now = System.nanoTime();
-            if (!seen.told().equals(expected) || !seen.caughtUp()) {
+            if (!seen.description().equals(expected) || !seen.caughtUp()) {
                 equalSince = 0;
                 alignLeader();
                 return false;
             }
             equalSince = equalSince == 0 ? now : equalSince;
-            return seen.allServe() || now - equalSince > LASTING.toNanos();
+            return seen.allServe() || now - equalSince > STABLE_TIME.toNanos();
         }
 
         private void alignLeader() throws InterruptedException {
             var wanted = leaderIn(expected);
-            var leads = leaderIn(seen.told());
+            var leads = leaderIn(seen.description());
             if (!wanted.isEmpty()
                     && !leads.isEmpty()
                     && !wanted.equals(leads)
-                    && seen.told().replace("*", "").equals(expected.replace("*", ""))) {
-                gateway(Move.place(leads))
+                    && seen.description().replace("*", "").equals(expected.replace("*", ""))) {
+                gateway(ClusterAction.place(leads))
                         .call(
                                 "maintenance/transfer-leadership",
-                                id("targetID", Move.place(wanted)),
+                                id("targetID", ClusterAction.place(wanted)),
                                 ANSWER_DEADLINE);
             }
         }
     }
 
     private void killAll() {
-        places.forEach(Place::kill);
+        places.forEach(MemberSlot::kill);
     }
 
     @Override

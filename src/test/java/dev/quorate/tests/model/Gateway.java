@@ -13,17 +13,17 @@ import java.time.Duration;
 /// Calls a member's JSON gateway, which returns etcd's error messages without Quorate's
 /// interpretation.
 record Gateway(HttpClient http, int port) {
-    private static final String OWN_WORDS = "etcdserver: ";
+    private static final String ETCD_ERROR_PREFIX = "etcdserver: ";
 
     sealed interface Answer {
         record Done(JsonNode body) implements Answer {}
 
         /// An error from etcd.
         ///
-        /// @param words the message without the `etcdserver: ` prefix
-        record Refused(String words) implements Answer {}
+        /// @param message the message without the `etcdserver: ` prefix
+        record Refused(String message) implements Answer {}
 
-        record Silence() implements Answer {}
+        record NoResponse() implements Answer {}
     }
 
     Answer call(String path, String json, Duration deadline) throws InterruptedException {
@@ -41,11 +41,11 @@ record Gateway(HttpClient http, int port) {
             }
             var words = body.path("message").asString("");
             // Other errors come from the gateway while it waits for the server to become ready.
-            return words.startsWith(OWN_WORDS)
-                    ? refusal(words.substring(OWN_WORDS.length()))
-                    : new Answer.Silence();
+            return words.startsWith(ETCD_ERROR_PREFIX)
+                    ? refusal(words.substring(ETCD_ERROR_PREFIX.length()))
+                    : new Answer.NoResponse();
         } catch (IOException e) {
-            return new Answer.Silence();
+            return new Answer.NoResponse();
         }
     }
 
@@ -60,7 +60,7 @@ record Gateway(HttpClient http, int port) {
                     "request timed out, leader transfer took too long",
                     "request timed out, possibly due to previous leader failure",
                     "request timed out, possibly due to connection lost" ->
-                    new Answer.Silence();
+                    new Answer.NoResponse();
             default -> new Answer.Refused(words);
         };
     }

@@ -3,7 +3,7 @@ package dev.quorate.tests.model;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.simulation.Recording;
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,8 +26,8 @@ class ModelAgainstEtcdIT {
     @Test
     void modelMatchesEtcdOnSampledSequences() throws Exception {
         var recorded = new ArrayList<Recording>();
-        for (var version : EtcdPrograms.VERSIONS) {
-            recorded.addAll(Recording.kept(version).subList(0, Recording.OFTEN));
+        for (var version : EtcdTestBinaries.VERSIONS) {
+            recorded.addAll(Recording.load(version).subList(0, Recording.DEFAULT_TIER_COUNT));
         }
         agrees(recorded);
     }
@@ -36,15 +36,15 @@ class ModelAgainstEtcdIT {
     @Tag("full")
     void modelMatchesEtcdOnRemainingSequences() throws Exception {
         var recorded = new ArrayList<Recording>();
-        for (var version : EtcdPrograms.VERSIONS) {
-            var all = Recording.kept(version);
-            recorded.addAll(all.subList(Recording.OFTEN, all.size()));
+        for (var version : EtcdTestBinaries.VERSIONS) {
+            var all = Recording.load(version);
+            recorded.addAll(all.subList(Recording.DEFAULT_TIER_COUNT, all.size()));
         }
         agrees(recorded);
     }
 
     private void agrees(List<Recording> recorded) throws Exception {
-        try (var playing = new Playing(directory)) {
+        try (var playing = new SequenceRunner(directory)) {
             var results = playing.play(recorded);
             System.out.println(playing.summary());
             var differences =
@@ -61,12 +61,12 @@ class ModelAgainstEtcdIT {
     @Test
     @EnabledIfSystemProperty(named = "model.record", matches = "true")
     void recordsEtcdResponses() throws Exception {
-        try (var playing = new Playing(directory)) {
-            for (var version : EtcdPrograms.SUPPORTED) {
+        try (var playing = new SequenceRunner(directory)) {
+            for (var version : EtcdTestBinaries.SUPPORTED) {
                 var drawn = new ArrayList<Recording>();
                 var count = Integer.getInteger("model.sequences", SEQUENCES);
                 for (var seed = firstSeed(version); drawn.size() < count; seed++) {
-                    Recording.drawn(version, seed).ifPresent(drawn::add);
+                    Recording.generate(version, seed).ifPresent(drawn::add);
                 }
                 var known = known(version);
                 var results =
@@ -75,7 +75,7 @@ class ModelAgainstEtcdIT {
                 answered.retainAll(known);
                 results.forEach(result -> answered.add(result.etcd()));
                 answered.sort(Comparator.comparingLong(Recording::seed));
-                keep(version, answered);
+                save(version, answered);
                 results.forEach(result -> result.difference().ifPresent(System.out::println));
             }
             System.out.println(playing.summary());
@@ -84,10 +84,10 @@ class ModelAgainstEtcdIT {
 
     /// Gives each version different sequences.
     private static long firstSeed(String version) {
-        return 1 + 1_000L * EtcdPrograms.SUPPORTED.indexOf(version);
+        return 1 + 1_000L * EtcdTestBinaries.SUPPORTED.indexOf(version);
     }
 
-    private static void keep(String version, List<Recording> answered) throws IOException {
+    private static void save(String version, List<Recording> answered) throws IOException {
         var text =
                 new StringBuilder(
                         """

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.fixture.InProcess;
+import dev.quorate.tests.fixture.InProcessCli;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -87,8 +87,8 @@ class AttackIT {
         return revision;
     }
 
-    private static String backUp(InProcess manager) {
-        return manager.done("backup", "now", "-c", "dev", "-o", "json")
+    private static String backUp(InProcessCli manager) {
+        return manager.succeed("backup", "now", "-c", "dev", "-o", "json")
                 .json()
                 .path("id")
                 .asString();
@@ -124,7 +124,7 @@ class AttackIT {
         Files.write(file, content);
     }
 
-    private static CommandRun restore(InProcess by, String... target) {
+    private static CommandRun restore(InProcessCli by, String... target) {
         var command =
                 new ArrayList<>(
                         List.of(
@@ -142,7 +142,7 @@ class AttackIT {
     }
 
     /// @return the revision that came back, with every key as the cluster had it
-    private static long expectTruth(InProcess by, String... target) throws Exception {
+    private static long expectTruth(InProcessCli by, String... target) throws Exception {
         var restored = restore(by, target).expect(0).json();
         long revision = restored.path("verification").path("revision").asLong();
         assertThat(PointBench.pairs(Path.of(restored.path("file").asString()), 0))
@@ -233,7 +233,7 @@ class AttackIT {
             replace(store.resolve("cluster.json"), planted);
 
             expectNamed("cluster.json", "");
-            bench.manager.done("backup", "hold", older, "-c", "dev");
+            bench.manager.succeed("backup", "hold", older, "-c", "dev");
         }
     }
 
@@ -419,7 +419,7 @@ class AttackIT {
         }
 
         assertThat(expectTruth("--to-snapshot", newer)).isEqualTo(last - 1);
-        var listed = bench.manager.done("backup", "list", "-c", "dev", "-o", "json").json();
+        var listed = bench.manager.succeed("backup", "list", "-c", "dev", "-o", "json").json();
         assertThat(listed.path("items").valueStream())
                 .filteredOn(item -> item.path("id").asString().equals(newer))
                 .singleElement()
@@ -436,7 +436,7 @@ class AttackIT {
         for (var part : List.of("snapshots", "log", "lineages", "cluster.json")) {
             copy(strangers.resolve(part), store.resolve(part));
         }
-        var elsewhere = new InProcess(root.resolve("elsewhere"));
+        var elsewhere = new InProcessCli(root.resolve("elsewhere"));
         var there = "file://" + store.getParent();
 
         restore(elsewhere, "--latest", "--store", there)

@@ -25,7 +25,7 @@ class AuthenticatedIT {
                 bench.etcdctl("user", "grant-role", user, "root");
             }
             bench.etcdctl("auth", "enable");
-            bench.manager.done("backup", "now", "-c", "dev");
+            bench.manager.succeed("backup", "now", "-c", "dev");
             bench.archive();
             bench.grant(7, 1800);
             bench.awaitArchived(bench.change("put", "leased", "first", "--lease", "7"));
@@ -33,7 +33,7 @@ class AuthenticatedIT {
             var truth = bench.pairs("dev");
             bench.awaitArchived(bench.change("put", "leased", "too late"));
 
-            bench.manager.done(
+            bench.manager.succeed(
                     "restore",
                     "run",
                     "-c",
@@ -49,7 +49,7 @@ class AuthenticatedIT {
                 assertThat(bench.pairs("again")).isEqualTo(truth);
                 assertThat(bench.grantedSeconds("again", 7)).isEqualTo(1800);
             } finally {
-                bench.manager.done("cluster", "destroy", "again", "--confirm", "again");
+                bench.manager.succeed("cluster", "destroy", "again", "--confirm", "again");
             }
             await("a sample in the archive that proves the snapshot")
                     .atMost(PointBench.DEADLINE)
@@ -61,7 +61,7 @@ class AuthenticatedIT {
     private static String provenAfterAChange(PointBench bench) throws Exception {
         bench.awaitArchived(bench.change("put", "any", "1"));
         var verified =
-                bench.manager.done(
+                bench.manager.succeed(
                         "backup", "verify", "--level", "hashkv", "-c", "dev", "-o", "json");
         return verified.json().path("items").path(0).path("level").asString();
     }

@@ -2,12 +2,12 @@ package dev.quorate.tests.restores;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.tests.fixture.InProcess;
+import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.Leftovers;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.fixture.RecordingWriter;
 import dev.quorate.tests.fixture.RunningCommand;
-import dev.quorate.tests.fixture.Writer;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -33,17 +33,17 @@ class KilledRestoreIT {
 
     @RegisterExtension private static final Quorate QUORATE = Quorate.forTheClass();
 
-    private static Writer writer;
+    private static RecordingWriter writer;
 
     /// What comes back is destroyed before: only the store has it.
     @BeforeAll
     static void backUpAndDestroy() throws Exception {
         var source = QUORATE.create("source", 1, VERSION);
-        writer = Writer.to(source);
+        writer = RecordingWriter.to(source);
         writer.awaitProgress();
         writer.stop();
-        QUORATE.done("backup", "now", "-c", "source");
-        QUORATE.done("cluster", "destroy", "source", "--confirm", "source");
+        QUORATE.succeed("backup", "now", "-c", "source");
+        QUORATE.succeed("cluster", "destroy", "source", "--confirm", "source");
     }
 
     @AfterAll
@@ -55,18 +55,18 @@ class KilledRestoreIT {
     void goesOnWithWhatItHadDecidedAlthoughThereIsANewerBackup() throws Exception {
         var source = QUORATE.create("growing", 1, VERSION);
         source.etcdctl(source.endpoints().getFirst(), "put", "old", "1");
-        QUORATE.done("backup", "now", "-c", "growing");
+        QUORATE.succeed("backup", "now", "-c", "growing");
         var restored = QUORATE.cluster("grown", VERSION);
-        var first = QUORATE.begin(growing("--latest"));
-        var reached = first.reaches(() -> restored.journalLines() >= 1);
+        var first = QUORATE.start(growing("--latest"));
+        var reached = first.awaitCondition(() -> restored.journalLines() >= 1);
         first.kill();
         assertThat(reached).isTrue();
         source.etcdctl(source.endpoints().getFirst(), "put", "new", "2");
-        QUORATE.done("backup", "now", "-c", "growing");
-        var manager = new InProcess(QUORATE.home());
+        QUORATE.succeed("backup", "now", "-c", "growing");
+        var manager = new InProcessCli(QUORATE.home());
 
         manager.run(growing("--to-revision", "2")).expectRefusal(6, "grown", "latest");
-        manager.done(growing("--latest"));
+        manager.succeed(growing("--latest"));
 
         var endpoint = restored.endpoints().getFirst();
         assertThat(restored.etcdctl(endpoint, "get", "old")).contains("1");
@@ -95,19 +95,19 @@ class KilledRestoreIT {
         var cluster = QUORATE.cluster("restored-" + lines, VERSION);
         var first = begin(cluster);
         var reached =
-                first.reaches(() ->
+                first.awaitCondition(() ->
                         lines == 0 ? !scratch(cluster).isEmpty() : cluster.journalLines() >= lines);
         first.kill();
         assertThat(reached).as("killed at line %d", lines).isTrue();
 
-        new InProcess(QUORATE.home()).done(command(cluster));
+        new InProcessCli(QUORATE.home()).succeed(command(cluster));
 
         expectRestored(cluster, "killed at line %d".formatted(lines));
         cluster.remove();
     }
 
     private static RunningCommand begin(ManagedCluster cluster) throws IOException {
-        return QUORATE.begin(command(cluster));
+        return QUORATE.start(command(cluster));
     }
 
     private static String[] command(ManagedCluster cluster) {

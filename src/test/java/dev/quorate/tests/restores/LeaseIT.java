@@ -34,7 +34,7 @@ class LeaseIT {
         try (var bench = PointBench.start(root.resolve("home"), "3.6.16")) {
             bench.grant(7, 900);
             bench.change("put", "leader", "one", "--lease", "7");
-            bench.manager.done("backup", "now", "-c", "dev");
+            bench.manager.succeed("backup", "now", "-c", "dev");
             awaitRestored(bench, Map.of(7L, 900L));
 
             bench.etcdctl("lease", "revoke", "7");
@@ -61,7 +61,7 @@ class LeaseIT {
         var revision = bench.change("put", "any", "1");
         bench.awaitArchived(revision);
         var file = root.resolve(revision + ".db");
-        bench.manager.done(
+        bench.manager.succeed(
                 "restore",
                 "run",
                 "-c",

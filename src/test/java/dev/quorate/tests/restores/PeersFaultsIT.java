@@ -75,7 +75,7 @@ class PeersFaultsIT {
         private static Optional<Leased> tried() throws Exception {
             var id = lease(TTL_SECONDS);
             var put = bench.change("put", "session", "live", "--lease=" + id);
-            bench.manager.done("backup", "now", "-c", "dev");
+            bench.manager.succeed("backup", "now", "-c", "dev");
             var last = bench.change("put", "after", "1");
             return bench.etcdctl("get", "session", "--rev=" + last).contains("live")
                     ? Optional.of(new Leased(id, put, last))
@@ -108,12 +108,12 @@ class PeersFaultsIT {
                 .until(() ->
                         bench.pairs("leased").stream()
                                 .noneMatch(pair -> pair.startsWith(base64("session") + "=")));
-        bench.manager.done("cluster", "destroy", "leased", "--confirm", "leased");
+        bench.manager.succeed("cluster", "destroy", "leased", "--confirm", "leased");
     }
 
     @Test
     void aKeyThatWasPutUnderALeaseAfterTheSnapshotKeepsIt() throws Exception {
-        bench.manager.done("backup", "now", "-c", "dev");
+        bench.manager.succeed("backup", "now", "-c", "dev");
         var lease = lease("3600");
         var put = bench.change("put", "first", "2", "--lease=" + lease);
         bench.awaitArchived(put);
@@ -132,7 +132,7 @@ class PeersFaultsIT {
     @Test
     @Tag("full")
     void usersThatWereMadeAfterTheSnapshotHaveAnotherOneTaken() throws Exception {
-        bench.manager.done("backup", "now", "-c", "dev");
+        bench.manager.succeed("backup", "now", "-c", "dev");
         var before = backups();
         bench.etcdctl("user", "add", "carla:secret");
 
@@ -140,7 +140,7 @@ class PeersFaultsIT {
                 .atMost(PointBench.DEADLINE)
                 .pollInterval(Duration.ofMillis(500))
                 .until(() -> backups() > before);
-        bench.manager.done(
+        bench.manager.succeed(
                 "restore",
                 "run",
                 "-c",
@@ -153,12 +153,12 @@ class PeersFaultsIT {
                 "--yes");
 
         assertThat(bench.etcdctlOf("users", "user", "list")).contains("carla");
-        bench.manager.done("cluster", "destroy", "users", "--confirm", "users");
+        bench.manager.succeed("cluster", "destroy", "users", "--confirm", "users");
     }
 
     private static int backups() {
         return bench.manager
-                .done("backup", "list", "-c", "dev", "-o", "json")
+                .succeed("backup", "list", "-c", "dev", "-o", "json")
                 .json()
                 .path("items")
                 .size();
@@ -198,7 +198,7 @@ class PeersFaultsIT {
             assertThat(truth)
                     .anyMatch(pair -> pair.contains(Base64.getEncoder().encodeToString(value)));
 
-            large.manager.done(
+            large.manager.succeed(
                     "restore",
                     "run",
                     "-c",
@@ -216,7 +216,7 @@ class PeersFaultsIT {
 
     @Test
     void aRestoreThatFailsLeavesNothingThatEtcdWouldStartFrom() throws Exception {
-        bench.manager.done("backup", "now", "-c", "dev");
+        bench.manager.succeed("backup", "now", "-c", "dev");
         var last = bench.change("put", "half", incompressible());
         bench.awaitArchived(last);
         var segment = bench.segment(last);
@@ -241,7 +241,7 @@ class PeersFaultsIT {
             replace(segment, whole);
         }
         restore(last, "--as", "half", "--local", "1").expect(0);
-        bench.manager.done("cluster", "destroy", "half", "--confirm", "half");
+        bench.manager.succeed("cluster", "destroy", "half", "--confirm", "half");
     }
 
     /// So that the middle of the segment is that of its body.

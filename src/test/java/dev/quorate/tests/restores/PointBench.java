@@ -22,9 +22,9 @@ import dev.quorate.manager.state.file.StateDirectory;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.rebuild.RestoreSource;
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Etcdctl;
-import dev.quorate.tests.fixture.InProcess;
+import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.snapshots.RandomChanges;
 
 import io.etcd.jetcd.api.LeaseGrantRequest;
@@ -58,14 +58,14 @@ final class PointBench implements AutoCloseable {
     private static final ArchiveSettings SETTINGS =
             ArchiveSettings.DEFAULT
                     .withFlush(Duration.ofMillis(150), 16 << 10)
-                    .withLooks(Duration.ofMillis(150), Duration.ofMillis(500))
+                    .withPolling(Duration.ofMillis(150), Duration.ofMillis(500))
                     .withLists(Duration.ofMillis(500));
 
     private static final JsonMapper JSON = new JsonMapper();
 
-    final InProcess manager;
+    final InProcessCli manager;
     final List<Truth> truths = new ArrayList<>();
-    private final EtcdPrograms programs;
+    private final EtcdTestBinaries programs;
     private final Cluster cluster;
     private final StoreAddress address;
     private final BackupStore store;
@@ -78,7 +78,7 @@ final class PointBench implements AutoCloseable {
 
     private record Archiving(ClusterArchiver archiver, Thread thread) {}
 
-    private PointBench(InProcess manager, EtcdPrograms programs, Cluster cluster)
+    private PointBench(InProcessCli manager, EtcdTestBinaries programs, Cluster cluster)
             throws IOException {
         this.manager = manager;
         this.programs = programs;
@@ -93,11 +93,12 @@ final class PointBench implements AutoCloseable {
 
     /// @param create how the cluster is created
     static PointBench start(Path home, String version, String... create) throws Exception {
-        var manager = new InProcess(home);
+        var manager = new InProcessCli(home);
         var command = new ArrayList<>(List.of("cluster", "create", "dev"));
         command.addAll(List.of(create));
-        manager.done(command.toArray(String[]::new));
-        var bench = new PointBench(manager, EtcdPrograms.of(version), open(manager.home(), "dev"));
+        manager.succeed(command.toArray(String[]::new));
+        var bench =
+                new PointBench(manager, EtcdTestBinaries.of(version), open(manager.home(), "dev"));
         bench.archive();
         return bench;
     }
@@ -112,7 +113,7 @@ final class PointBench implements AutoCloseable {
         var archiver =
                 ClusterArchiver.of(
                         cluster,
-                        new ClusterArchiver.Place(
+                        new ClusterArchiver.Context(
                                 store, address, "test", "test", () -> {}, InstantSource.system()),
                         SETTINGS);
         var thread =
@@ -130,7 +131,7 @@ final class PointBench implements AutoCloseable {
         await("the archiver")
                 .atMost(DEADLINE)
                 .pollInterval(Duration.ofMillis(20))
-                .until(() -> archiver.archiver().status().state() == State.FOLLOWING);
+                .until(() -> archiver.archiver().status().state() == State.STREAMING);
     }
 
     /// What was received is published before this returns.
@@ -182,7 +183,7 @@ final class PointBench implements AutoCloseable {
                 NettyChannelBuilder.forTarget(endpoint(cluster).toString())
                         .sslContext(
                                 GrpcSslContexts.forClient()
-                                        .trustManager(tls.authorities().toFile())
+                                        .trustManager(tls.caBundle().toFile())
                                         .keyManager(tls.certificate().toFile(), tls.key().toFile())
                                         .build())
                         .build();
@@ -321,13 +322,13 @@ final class PointBench implements AutoCloseable {
     /// What restores draw from.
     RestoreSource archived() throws IOException {
         var log = ChangeLog.open(store, "dev", cluster.pki().signer().verifyingKey());
-        return new RestoreSource(BackupRepository.open(store, "dev"), log, log.catalogue());
+        return new RestoreSource(BackupRepository.open(store, "dev"), log, log.catalog());
     }
 
     /// The file of the segment that has a revision.
     Path segment(long revision) throws IOException {
         var entry =
-                archived().catalogue().segments().stream()
+                archived().catalog().segments().stream()
                         .filter(at -> at.first() <= revision && revision <= at.last())
                         .findFirst()
                         .orElseThrow();
@@ -339,10 +340,10 @@ final class PointBench implements AutoCloseable {
         var archive = archived();
         var holdings =
                 new RestorableCatalog(
-                        archive.backups().catalogue(),
-                        archive.catalogue(),
+                        archive.backups().catalog(),
+                        archive.catalog(),
                         Optional.of(cluster.pki().signer().verifyingKey()));
-        return holdings.route(holdings.lineages().getFirst(), revision).orElseThrow();
+        return holdings.chain(holdings.lineages().getFirst(), revision).orElseThrow();
     }
 
     @Override

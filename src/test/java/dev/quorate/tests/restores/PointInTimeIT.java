@@ -18,7 +18,7 @@ import dev.quorate.restore.rebuild.RebuiltSnapshot;
 import dev.quorate.restore.rebuild.RevisionBump;
 import dev.quorate.restore.rebuild.StagedInputs;
 import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -70,7 +70,7 @@ class PointInTimeIT {
     private static PointBench history(Path directory, String version, long seed) throws Exception {
         var started = PointBench.start(directory.resolve("home"), version);
         started.play(seed, CHANGES, 6);
-        started.manager.done("backup", "now", "-c", "dev");
+        started.manager.succeed("backup", "now", "-c", "dev");
         started.play(seed + 1, CHANGES / 2, 6);
         started.awaitArchived(started.truths.getLast().revision());
         return started;
@@ -178,7 +178,7 @@ class PointInTimeIT {
         }
         var origin = Files.readString(on.manager.home().resolve("clusters/served/record.json"));
         assertThat(origin).contains("@" + truth.revision());
-        on.manager.done("cluster", "destroy", "served", "--confirm", "served");
+        on.manager.succeed("cluster", "destroy", "served", "--confirm", "served");
     }
 
     @Tag("full")
@@ -280,7 +280,7 @@ class PointInTimeIT {
         assertThat(bench.manager.home().resolve("clusters/old/cluster.yaml"))
                 .content()
                 .doesNotContain("auto-compaction");
-        bench.manager.done("cluster", "destroy", "old", "--confirm", "old");
+        bench.manager.succeed("cluster", "destroy", "old", "--confirm", "old");
     }
 
     @Test
@@ -302,7 +302,7 @@ class PointInTimeIT {
 
     private static String etcdutl(Path directory, String... arguments) throws Exception {
         var command = new ArrayList<String>();
-        command.add(EtcdPrograms.of(VERSION).directory().resolve("etcdutl").toString());
+        command.add(EtcdTestBinaries.of(VERSION).directory().resolve("etcdutl").toString());
         command.addAll(List.of(arguments));
         var tool = new ProcessBuilder(command).directory(directory.toFile());
         var run = tool.redirectErrorStream(true).start();
@@ -360,7 +360,7 @@ class PointInTimeIT {
     void whatContradictsAnAnswerOfTheClusterIsNeverWritten(@TempDir Path files) throws Exception {
         var target = files.resolve("wrong.db");
 
-        assertThat(written(files.resolve("right.db"), marks -> marks).mark()).isPresent();
+        assertThat(written(files.resolve("right.db"), marks -> marks).sample()).isPresent();
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> written(target, PointInTimeIT::ofOtherData))
                 .satisfies(refusal ->
@@ -378,7 +378,7 @@ class PointInTimeIT {
                                 Stream.concat(marks.stream(), ofOtherData(marks).stream())
                                         .toList());
 
-        assertThat(store.mark()).isPresent();
+        assertThat(store.sample()).isPresent();
     }
 
     /// @param answered makes the samples of a segment of what they were
@@ -402,7 +402,7 @@ class PointInTimeIT {
                 StagedInputs.fetch(bench.archived(), told, scratch, TransferListener.none())) {
             return RebuiltSnapshot.write(
                     materials,
-                    new RebuildOptions(RevisionBump.leftOut(), false, EtcdVersion.parse(VERSION)),
+                    new RebuildOptions(RevisionBump.disabled(), false, EtcdVersion.parse(VERSION)),
                     target);
         }
     }
@@ -432,11 +432,11 @@ class PointInTimeIT {
                 segment.notBefore(),
                 segment.notAfter(),
                 segment.auth(),
-                answered.apply(segment.marks()),
+                answered.apply(segment.samples()),
                 segment.objectBytes(),
                 segment.bodyBytes(),
                 segment.contentSha256(),
-                segment.seal(),
+                segment.encryption(),
                 segment.signer());
     }
 

@@ -8,8 +8,8 @@ import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.file.StateDirectory;
-import dev.quorate.tests.fixture.EtcdPrograms;
-import dev.quorate.tests.fixture.InProcess;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
+import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.S3Server;
@@ -37,24 +37,24 @@ class RestoreIT {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
 
     @TempDir private static Path root;
-    private static InProcess owner;
-    private static InProcess stranger;
+    private static InProcessCli owner;
+    private static InProcessCli stranger;
     private static String store;
     private static JsonNode backup;
 
     @BeforeAll
     static void aBackupOfFiftyKeys() throws Exception {
-        owner = new InProcess(root.resolve("owner"));
-        stranger = new InProcess(root.resolve("stranger"));
+        owner = new InProcessCli(root.resolve("owner"));
+        stranger = new InProcessCli(root.resolve("stranger"));
         store = "file://" + Files.createDirectory(root.resolve("store"));
-        owner.done("cluster", "create", "dev", "--local", "1");
+        owner.succeed("cluster", "create", "dev", "--local", "1");
         try (var cluster = open(owner, "dev");
                 var values = values(cluster)) {
             for (int i = 0; i < KEYS; i++) {
                 values.put("key/" + i, value(i));
             }
         }
-        backup = owner.done("backup", "now", "-c", "dev", "--store", store, "-o", "json").json();
+        backup = owner.succeed("backup", "now", "-c", "dev", "--store", store, "-o", "json").json();
     }
 
     @AfterAll
@@ -66,7 +66,7 @@ class RestoreIT {
         return ("value " + number).getBytes(StandardCharsets.UTF_8);
     }
 
-    private static Cluster open(InProcess manager, String name) throws Exception {
+    private static Cluster open(InProcessCli manager, String name) throws Exception {
         var home = StateDirectory.open(manager.home());
         return Cluster.open(home, home.cluster(name).orElseThrow(), InstantSource.system());
     }
@@ -100,7 +100,7 @@ class RestoreIT {
     @Test
     void comesBackFromTheStoreAloneByAManagerThatHasNeverSeenTheCluster() throws Exception {
         var restored =
-                stranger.done(
+                stranger.succeed(
                                 "restore",
                                 "run",
                                 "-c",
@@ -130,13 +130,13 @@ class RestoreIT {
             assertThat(values.put("after", value(0)))
                     .isEqualTo(restored.get("revision").asLong() + 1);
             var ids =
-                    owner.done("cluster", "status", "-c", "dev", "-o", "json")
+                    owner.succeed("cluster", "status", "-c", "dev", "-o", "json")
                             .json()
                             .get("clusterId")
                             .asString();
             assertThat(restored.get("verification").get("clusterId").asString()).isNotEqualTo(ids);
         } finally {
-            stranger.done("cluster", "destroy", "again", "--confirm", "again");
+            stranger.succeed("cluster", "destroy", "again", "--confirm", "again");
         }
     }
 
@@ -144,7 +144,7 @@ class RestoreIT {
     void servesTheVeryRevisionsOfTheSourceWhenTheRaiseIsLeftOut() {
         try {
             var restored =
-                    owner.done(
+                    owner.succeed(
                                     "restore",
                                     "run",
                                     "-c",
@@ -168,14 +168,14 @@ class RestoreIT {
             assertThat(restored.get("verification").get("compactRevision").asLong())
                     .isEqualTo(backup.get("revision").asLong());
         } finally {
-            owner.done("cluster", "destroy", "same", "--confirm", "same");
+            owner.succeed("cluster", "destroy", "same", "--confirm", "same");
         }
     }
 
     @Test
     void goesToAFileThatTheOfficialToolTakesAndNeverOverOne() throws Exception {
         var file = root.resolve("dev.db");
-        owner.done(
+        owner.succeed(
                 "restore",
                 "run",
                 "-c",
@@ -187,7 +187,7 @@ class RestoreIT {
                 file.toString(),
                 "--yes");
 
-        var tool = EtcdPrograms.of("3.6.16").directory().resolve("etcdutl");
+        var tool = EtcdTestBinaries.of("3.6.16").directory().resolve("etcdutl");
         var status =
                 new ProcessBuilder(
                                 tool.toString(),
@@ -219,12 +219,12 @@ class RestoreIT {
 
     @Test
     void aClusterThatNobodyHasWrittenToComesBackToo() {
-        owner.done("cluster", "create", "empty", "--local", "1");
+        owner.succeed("cluster", "create", "empty", "--local", "1");
         try {
-            owner.done("backup", "now", "-c", "empty", "--store", store);
+            owner.succeed("backup", "now", "-c", "empty", "--store", store);
 
             var restored =
-                    owner.done(
+                    owner.succeed(
                                     "restore",
                                     "run",
                                     "-c",
@@ -252,7 +252,7 @@ class RestoreIT {
     @Test
     void saysWhatItWouldTakeAndChangesNothing() {
         var plan =
-                owner.done(
+                owner.succeed(
                                 "restore",
                                 "plan",
                                 "-c",
@@ -364,7 +364,7 @@ class RestoreIT {
             server.createBucket("story");
 
             var told =
-                    owner.done(
+                    owner.succeed(
                             "demo",
                             "--store",
                             "s3://story/demo",

@@ -2,7 +2,7 @@ package dev.quorate.tests.restores;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Leftovers;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.MemberProcess;
@@ -39,7 +39,7 @@ class ToolLeftBehindIT {
     /// The real programs, but for the tool, which waits for a writer to the pipe before it begins.
     private static Path programs() {
         try {
-            var real = EtcdPrograms.of(VERSION).directory();
+            var real = EtcdTestBinaries.of(VERSION).directory();
             var directory = Files.createTempDirectory(Path.of("target"), "slow-tool-").toRealPath();
             for (var program : new String[] {"etcd", "etcdctl"}) {
                 Files.createSymbolicLink(directory.resolve(program), real.resolve(program));
@@ -64,7 +64,7 @@ class ToolLeftBehindIT {
     void isEndedByTheNextRestoreAndWritesNothingMore() throws Exception {
         var source = QUORATE.create("source", 1, VERSION);
         source.etcdctl(source.endpoints().getFirst(), "put", "key", "value");
-        QUORATE.done("backup", "now", "-c", "source");
+        QUORATE.succeed("backup", "now", "-c", "source");
         var cluster = QUORATE.cluster("again", VERSION);
         assertThat(new ProcessBuilder("mkfifo", PIPE.toString()).start().waitFor()).isZero();
         var command =
@@ -80,8 +80,8 @@ class ToolLeftBehindIT {
                     "1",
                     "--yes"
                 };
-        var first = QUORATE.begin(command);
-        var reached = first.reaches(() -> !cluster.memberProcesses().isEmpty());
+        var first = QUORATE.start(command);
+        var reached = first.awaitCondition(() -> !cluster.memberProcesses().isEmpty());
         first.kill();
         assertThat(reached).isTrue();
         assertThat(cluster.memberProcesses())
@@ -91,7 +91,7 @@ class ToolLeftBehindIT {
                 .hasSize(1);
         Files.delete(PIPE);
 
-        QUORATE.done(command);
+        QUORATE.succeed(command);
 
         var status = cluster.status();
         Leftovers.expectNone(cluster, ManagedCluster.each(status, "host"));

@@ -137,7 +137,7 @@ class DaemonRemembersIT {
         assertThat(without.await().exitCode()).isZero();
         assertThat(scheduled.runsDone("drill")).isEmpty();
 
-        quorate.begin("daemon", "run", "--listen", "off", "--identity", identity.toString());
+        quorate.start("daemon", "run", "--listen", "off", "--identity", identity.toString());
         scheduled.awaitRuns("drill", 1);
 
         assertThat(scheduled.runsDone("drill").getFirst().path("note").asString())

@@ -3,7 +3,7 @@ package dev.quorate.tests.schedules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.fixture.InProcess;
+import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RunningCommand;
@@ -76,15 +76,15 @@ record Scheduled(Quorate quorate, ManagedCluster cluster) {
     }
 
     RunningCommand daemon() throws IOException {
-        return quorate.begin("daemon", "run", "--listen", "off");
+        return quorate.start("daemon", "run", "--listen", "off");
     }
 
     RunningCommand daemon(int port) throws IOException {
-        return quorate.begin("daemon", "run", "--listen", "127.0.0.1:" + port);
+        return quorate.start("daemon", "run", "--listen", "127.0.0.1:" + port);
     }
 
-    private InProcess here() {
-        return new InProcess(quorate.home());
+    private InProcessCli here() {
+        return new InProcessCli(quorate.home());
     }
 
     CommandRun status() {
@@ -189,11 +189,11 @@ record Scheduled(Quorate quorate, ManagedCluster cluster) {
     }
 
     List<JsonNode> backups() {
-        return items(here().done("backup", "list", "-c", cluster.name(), "-o", "json").json());
+        return items(here().succeed("backup", "list", "-c", cluster.name(), "-o", "json").json());
     }
 
     JsonNode window() {
-        return here().done("backup", "window", "-c", cluster.name(), "-o", "json").json();
+        return here().succeed("backup", "window", "-c", cluster.name(), "-o", "json").json();
     }
 
     /// Makes the cluster older than it is: nothing is due before there is one.

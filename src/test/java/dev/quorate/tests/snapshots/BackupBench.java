@@ -2,7 +2,7 @@ package dev.quorate.tests.snapshots;
 
 import com.sun.management.OperatingSystemMXBean;
 
-import dev.quorate.tests.fixture.InProcess;
+import dev.quorate.tests.fixture.InProcessCli;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -23,13 +23,13 @@ final class BackupBench {
 
     public static void main(String[] arguments) throws IOException {
         var system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
-        var commandLine = new InProcess(Path.of(arguments[0]));
+        var commandLine = new InProcessCli(Path.of(arguments[0]));
         var command = Arrays.copyOfRange(arguments, 1, arguments.length);
         var told = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         while (told.readLine() != null) {
             long before = system.getProcessCpuTime();
             long began = System.nanoTime();
-            commandLine.done(command);
+            commandLine.succeed(command);
             System.out.printf(
                     Locale.ROOT,
                     "%.2f %.2f%n",

@@ -10,7 +10,7 @@ import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.file.StateDirectory;
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.FaultyProxy;
 import dev.quorate.tests.fixture.FaultyProxy.Action;
@@ -95,7 +95,7 @@ class BackupIT {
                                 "QUORATE_HOME",
                                 home.toString(),
                                 "QUORATE_ETCD_BIN",
-                                EtcdPrograms.of(VERSION).directory().toString()),
+                                EtcdTestBinaries.of(VERSION).directory().toString()),
                         false,
                         new BufferedReader(Reader.nullReader()),
                         InstantSource.system());
@@ -146,9 +146,9 @@ class BackupIT {
     void aServerThatIgnoresConditionsBringsAWarning() throws Exception {
         var directory = Files.createDirectory(root.resolve("ignorant"));
         try (var ignorant = S3Server.startWithoutSignatures(directory);
-                var proxy = FaultyProxy.before(ignorant.endpoint())) {
+                var proxy = FaultyProxy.inFrontOf(ignorant.endpoint())) {
             ignorant.createBucket("snapshots");
-            proxy.behave(request -> new Action.Forward(request.without("If-None-Match")));
+            proxy.setBehavior(request -> new Action.Forward(request.without("If-None-Match")));
 
             var store = s3Store(proxy.endpoint(), "dev");
             var taken = quorate(with(store, "backup", "now", "-c", "dev")).expect(0);
@@ -213,7 +213,7 @@ class BackupIT {
     }
 
     private static JsonNode officialStatus(Path file) throws IOException, InterruptedException {
-        var tool = EtcdPrograms.of(VERSION).directory().resolve("etcdutl").toString();
+        var tool = EtcdTestBinaries.of(VERSION).directory().resolve("etcdutl").toString();
         var process =
                 new ProcessBuilder(tool, "snapshot", "status", file.toString(), "-w", "json")
                         .redirectError(ProcessBuilder.Redirect.INHERIT)
@@ -312,7 +312,7 @@ class BackupIT {
             quorate(with(store, "backup", "now", "-c", "dev")).expect(0);
         }
         var good = quorate(with(store, "backup", "list", "-c", "dev", "-o", "json")).json();
-        new Etcdctl(EtcdPrograms.of(VERSION), Cluster.tls(cluster.pki()))
+        new Etcdctl(EtcdTestBinaries.of(VERSION), Cluster.tls(cluster.pki()))
                 .run(endpoint, "", "del", "--prefix", "precious/");
 
         var taken = quorate(with(store, "backup", "now", "-c", "dev")).expect(3);
@@ -361,7 +361,7 @@ class BackupIT {
         put("shrunk", 2);
         var status =
                 quorate("cluster", "status", "-c", "dev", "--deadline", "10s", "-o", "json").json();
-        new Etcdctl(EtcdPrograms.of(VERSION), Cluster.tls(cluster.pki()))
+        new Etcdctl(EtcdTestBinaries.of(VERSION), Cluster.tls(cluster.pki()))
                 .run(endpoint, "", "compaction", status.path("revision").asString());
         quorate(with(store, "backup", "now", "-c", "dev")).expect(0);
         var rule = new String[] {"backup", "prune", "-c", "dev", "--keep", "1", "--window", "0s"};

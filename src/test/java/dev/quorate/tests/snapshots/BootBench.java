@@ -8,7 +8,7 @@ import dev.quorate.backup.snapshot.mvcc.EventSource;
 import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.etcd.proto.KeyValue;
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Ports;
 
 import java.io.IOException;
@@ -36,9 +36,9 @@ final class BootBench {
     private static final long POLL_NANOS = 10_000_000;
 
     private final Path directory;
-    private final EtcdPrograms programs;
+    private final EtcdTestBinaries programs;
 
-    private BootBench(Path directory, EtcdPrograms programs) {
+    private BootBench(Path directory, EtcdTestBinaries programs) {
         this.directory = directory;
         this.programs = programs;
     }
@@ -48,7 +48,7 @@ final class BootBench {
         long revisions = arguments.length > 2 ? Long.parseLong(arguments[2]) : 8_000_000;
         int keys = arguments.length > 3 ? Integer.parseInt(arguments[3]) : 100_000;
         var version = arguments.length > 4 ? arguments[4] : "3.6.16";
-        var bench = new BootBench(directory, EtcdPrograms.of(version));
+        var bench = new BootBench(directory, EtcdTestBinaries.of(version));
         try (var seed = SnapshotFile.open(Path.of(arguments[1]))) {
             long last = seed.revision() + revisions;
             var plan = Rebuild.from(seed).events(new Overwrites(revisions, keys)).upTo(last);

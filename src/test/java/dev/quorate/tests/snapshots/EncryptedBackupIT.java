@@ -40,7 +40,7 @@ class EncryptedBackupIT {
         tool("age-keygen -o '%s'; age-keygen -o '%s'".formatted(identity, others));
         var recipient = tool("age-keygen -y '%s'".formatted(identity)).strip();
         var file = Files.writeString(directory.resolve("sealed.yaml"), specification(recipient));
-        quorate.done("cluster", "create", "sealed", "-f", file.toString());
+        quorate.succeed("cluster", "create", "sealed", "-f", file.toString());
         cluster = quorate.cluster("sealed", "3.6.16");
         new Etcdctl(cluster.programs(), cluster.tls())
                 .run(cluster.endpoints().getFirst(), "", "put", "name", "a secret value");
@@ -58,8 +58,8 @@ class EncryptedBackupIT {
         assertThat(tool("sha256sum '%s'".formatted(plain)))
                 .startsWith(backup.path("sha256").asString());
 
-        quorate.done("backup", "verify", "-c", "sealed");
-        quorate.done("backup", "verify", "-c", "sealed", "--identity", identity.toString());
+        quorate.succeed("backup", "verify", "-c", "sealed");
+        quorate.succeed("backup", "verify", "-c", "sealed", "--identity", identity.toString());
         restore().expectRefusal(12, "--identity");
         restore("--identity", others.toString()).expectRefusal(12, "--identity");
         assertThat(quorate.memberProcesses()).hasSize(1);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
-import dev.quorate.tests.fixture.InProcess;
+import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.S3Server;
@@ -110,7 +110,7 @@ class KilledBackupIT {
         private final List<String> options;
         private final List<String> whole = new ArrayList<>();
         private final Random random = new Random(SEED);
-        private final InProcess again = new InProcess(QUORATE.home());
+        private final InProcessCli again = new InProcessCli(QUORATE.home());
 
         Killed(StoreTree tree, List<String> options) {
             this.tree = tree;
@@ -137,19 +137,20 @@ class KilledBackupIT {
         private void killAt(Stage stage, long bytes) throws Exception {
             var stored = tree.bytes();
             var orphans = tree.orphans().size();
-            var first = QUORATE.begin(command("backup", "now", "-c", "source"));
+            var first = QUORATE.start(command("backup", "now", "-c", "source"));
             var reached =
                     switch (stage) {
-                        case STREAMING -> first.reaches(() -> scratchBytes() >= bytes);
-                        case STORING -> first.reaches(() -> tree.bytes() >= stored + bytes);
-                        case READING_BACK -> first.reaches(() -> tree.orphans().size() > orphans);
+                        case STREAMING -> first.awaitCondition(() -> scratchBytes() >= bytes);
+                        case STORING -> first.awaitCondition(() -> tree.bytes() >= stored + bytes);
+                        case READING_BACK ->
+                                first.awaitCondition(() -> tree.orphans().size() > orphans);
                     };
             first.kill();
             assertThat(reached).as("killed while %s at %d bytes", stage, bytes).isTrue();
         }
 
         private void expectOnlyWholeOnes() throws Exception {
-            var listed = again.done(command("backup", "list", "-c", "source", "-o", "json"));
+            var listed = again.succeed(command("backup", "list", "-c", "source", "-o", "json"));
             assertThat(ids(listed.json())).isEqualTo(whole);
             assertThat(tree.whole()).hasSameSizeAs(whole);
             var orphans = tree.orphans().size();
@@ -180,7 +181,7 @@ class KilledBackupIT {
                 Files.setLastModifiedTime(file, FileTime.from(Instant.now().minus(ABANDONED)));
             }
             whole.add(quorate("backup", "now", "-c", "source", "-o", "json").path("id").asString());
-            again.done(command("backup", "prune", "-c", "source", "--keep", "100", "--yes"));
+            again.succeed(command("backup", "prune", "-c", "source", "--keep", "100", "--yes"));
 
             assertThat(partials()).isEmpty();
             assertThat(tree.orphans()).isEmpty();
@@ -195,7 +196,7 @@ class KilledBackupIT {
         }
 
         private JsonNode quorate(String... arguments) throws Exception {
-            return again.done(command(arguments)).json();
+            return again.succeed(command(arguments)).json();
         }
 
         private String[] command(String... arguments) {

@@ -7,7 +7,7 @@ import dev.quorate.backup.snapshot.SnapshotVerdict;
 import dev.quorate.backup.snapshot.bolt.TrailerRule;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Ports;
 import dev.quorate.tests.fixture.Quorate;
@@ -50,7 +50,7 @@ class LargeDatabaseIT {
     @BeforeAll
     static void fill() throws Exception {
         var file = Files.writeString(QUORATE.home().resolve("large.yaml"), specification());
-        QUORATE.done("cluster", "create", "large", "-f", file.toString());
+        QUORATE.succeed("cluster", "create", "large", "-f", file.toString());
         var cluster = QUORATE.cluster("large", "3.6.16");
         write(cluster);
     }
@@ -143,7 +143,7 @@ class LargeDatabaseIT {
         assertThat(Files.size(file)).isGreaterThan(DATABASE_BYTES);
         assertThat(restored.json().path("verification").path("keys").asLong()).isEqualTo(VALUES);
         var data = home.resolve("returned");
-        var etcdutl = EtcdPrograms.of("3.6.16").directory().resolve("etcdutl");
+        var etcdutl = EtcdTestBinaries.of("3.6.16").directory().resolve("etcdutl");
         var tool =
                 new ProcessBuilder(
                                 etcdutl.toString(),
@@ -159,7 +159,7 @@ class LargeDatabaseIT {
         try (var served = SnapshotFile.open(data.resolve("member/snap/db"))) {
             assertThat(served.verify(TrailerRule.OPTIONAL))
                     .isInstanceOfSatisfying(
-                            SnapshotVerdict.Sound.class,
+                            SnapshotVerdict.Intact.class,
                             sound -> assertThat(sound.report().keys()).isEqualTo(VALUES));
         }
     }
@@ -190,7 +190,7 @@ class LargeDatabaseIT {
 
     private static CommandRun timed(String where, String[] command) throws Exception {
         var began = System.nanoTime();
-        var run = QUORATE.begin(command).await(COMMAND_DEADLINE).expect(0);
+        var run = QUORATE.start(command).await(COMMAND_DEADLINE).expect(0);
         System.out.printf(
                 "%s %s, %s: %.1f s%n",
                 command[0], command[1], where, (System.nanoTime() - began) / 1e9);

@@ -14,7 +14,7 @@ import dev.quorate.manager.etcd.proto.RangeRequest;
 import dev.quorate.manager.etcd.proto.RangeResponse;
 import dev.quorate.manager.etcd.proto.SnapshotRequest;
 import dev.quorate.manager.etcd.proto.WatchGrpc;
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Ports;
 
 import io.etcd.jetcd.api.AuthEnableRequest;
@@ -53,7 +53,7 @@ final class PlainMember implements AutoCloseable {
     private static final String NAME = "m";
     private static final String ROOT = "root";
 
-    private final EtcdPrograms programs;
+    private final EtcdTestBinaries programs;
     private final Path directory;
     private final int clientPort = Ports.free();
     private final int peerPort = Ports.free();
@@ -67,13 +67,13 @@ final class PlainMember implements AutoCloseable {
     private @Nullable ClientInterceptor token;
 
     /// @param directory an existing one, for data and log
-    private PlainMember(EtcdPrograms programs, Path directory) {
+    private PlainMember(EtcdTestBinaries programs, Path directory) {
         this.programs = programs;
         this.directory = directory;
     }
 
     /// A new member with nothing in it.
-    static PlainMember create(EtcdPrograms programs, Path directory, String... flags)
+    static PlainMember create(EtcdTestBinaries programs, Path directory, String... flags)
             throws IOException {
         var member = new PlainMember(programs, Files.createDirectories(directory));
         member.start(List.of(flags));
@@ -82,7 +82,7 @@ final class PlainMember implements AutoCloseable {
 
     /// A member made from a snapshot by the official tool of its version, hash check and all.
     static PlainMember restore(
-            EtcdPrograms programs, Path directory, Path snapshot, String... toolFlags)
+            EtcdTestBinaries programs, Path directory, Path snapshot, String... toolFlags)
             throws IOException, InterruptedException {
         var member = new PlainMember(programs, Files.createDirectories(directory));
         var command =
@@ -105,7 +105,7 @@ final class PlainMember implements AutoCloseable {
     /// What the official tool says of a snapshot, as JSON.
     ///
     /// @param directory for its log
-    static String status(EtcdPrograms programs, Path directory, Path snapshot)
+    static String status(EtcdTestBinaries programs, Path directory, Path snapshot)
             throws IOException, InterruptedException {
         return run(
                 List.of(
@@ -117,7 +117,7 @@ final class PlainMember implements AutoCloseable {
                 directory);
     }
 
-    private static String tool(EtcdPrograms programs) {
+    private static String tool(EtcdTestBinaries programs) {
         var tool = programs.directory().resolve("etcdutl");
         return (Files.exists(tool) ? tool : programs.etcdctl()).toString();
     }

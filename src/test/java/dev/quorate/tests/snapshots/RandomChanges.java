@@ -55,7 +55,7 @@ public final class RandomChanges implements AutoCloseable {
                         .endpoints("https://" + endpoint)
                         .sslContext(
                                 GrpcSslContexts.forClient()
-                                        .trustManager(tls.authorities().toFile())
+                                        .trustManager(tls.caBundle().toFile())
                                         .keyManager(tls.certificate().toFile(), tls.key().toFile())
                                         .build())
                         .build();

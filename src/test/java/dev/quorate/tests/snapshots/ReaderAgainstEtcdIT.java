@@ -14,7 +14,7 @@ import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,7 +43,7 @@ class ReaderAgainstEtcdIT {
     @TempDir private Path directory;
 
     static List<String> versions() {
-        return EtcdPrograms.VERSIONS;
+        return EtcdTestBinaries.VERSIONS;
     }
 
     @ParameterizedTest
@@ -67,7 +67,7 @@ class ReaderAgainstEtcdIT {
     private void compare(String version, int changes, int snapshots) throws Exception {
         var samples = new ArrayList<MemberHash>();
         var saved = new ArrayList<Saved>();
-        try (var cluster = EtcdProcesses.start(EtcdPrograms.of(version), directory, 1)) {
+        try (var cluster = EtcdProcesses.start(EtcdTestBinaries.of(version), directory, 1)) {
             var member = cluster.member(1);
             try (var etcd = new GrpcEtcd(cluster.tls());
                     var keys =
@@ -147,8 +147,8 @@ class ReaderAgainstEtcdIT {
 
     private static SnapshotReport sound(SnapshotFile snapshot) throws Exception {
         var verification = snapshot.verify(TrailerRule.REQUIRED);
-        assertThat(verification).isInstanceOf(SnapshotVerdict.Sound.class);
-        return ((SnapshotVerdict.Sound) verification).report();
+        assertThat(verification).isInstanceOf(SnapshotVerdict.Intact.class);
+        return ((SnapshotVerdict.Intact) verification).report();
     }
 
     /// A sample can be compared when its revision is in the file and the file still has what the
@@ -167,7 +167,7 @@ class ReaderAgainstEtcdIT {
                     .isInstanceOfSatisfying(
                             HashKv.Hash.class,
                             computed ->
-                                    assertThat(computed.agreesWith(sample.hash()))
+                                    assertThat(computed.matches(sample.hash()))
                                             .as("%s: %s", sample, computed)
                                             .isTrue());
         } else {
@@ -193,7 +193,7 @@ class ReaderAgainstEtcdIT {
 
     private static boolean isSound(Path file) throws IOException, InterruptedException {
         try (var snapshot = SnapshotFile.open(file)) {
-            return snapshot.verify(TrailerRule.REQUIRED) instanceof SnapshotVerdict.Sound;
+            return snapshot.verify(TrailerRule.REQUIRED) instanceof SnapshotVerdict.Intact;
         } catch (SnapshotException unreadable) {
             return false;
         }

@@ -11,7 +11,7 @@ import dev.quorate.backup.snapshot.mvcc.TombstoneRule;
 import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.backup.snapshot.rebuild.RebuildResult;
 import dev.quorate.manager.etcd.proto.KeyValue;
-import dev.quorate.tests.fixture.EtcdPrograms;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.snapshots.LiveHistory.Truth;
 
 import io.etcd.jetcd.api.LeaseTimeToLiveRequest;
@@ -36,7 +36,7 @@ import java.util.Random;
 /// A member's store, rebuilt at revisions that the seed chooses, restored by the official tool of
 /// the member's version, served, and compared with what the member itself said at that revision.
 class RebuildIT {
-    static final List<String> VERSIONS = EtcdPrograms.VERSIONS;
+    static final List<String> VERSIONS = EtcdTestBinaries.VERSIONS;
 
     static final List<String> VERSIONS_THAT_BUMP =
             VERSIONS.stream().filter(version -> !version.startsWith("3.4.")).toList();
@@ -49,7 +49,7 @@ class RebuildIT {
     @ParameterizedTest
     @FieldSource("VERSIONS")
     void servesEveryKeyValueAsItWas(String version, @TempDir Path root) throws Exception {
-        restoreAndCompare(version, 1 + EtcdPrograms.SUPPORTED.indexOf(version), root);
+        restoreAndCompare(version, 1 + EtcdTestBinaries.SUPPORTED.indexOf(version), root);
     }
 
     @Tag("full")
@@ -69,7 +69,7 @@ class RebuildIT {
     @ParameterizedTest
     @FieldSource("VERSIONS_THAT_BUMP")
     void bumpsAsTheOfficialToolDoes(String version, @TempDir Path root) throws Exception {
-        var programs = EtcdPrograms.of(version);
+        var programs = EtcdTestBinaries.of(version);
         LiveHistory history;
         try (var member = PlainMember.create(programs, root.resolve("source"))) {
             history = LiveHistory.play(member, root, 31, CHANGES);
@@ -117,7 +117,7 @@ class RebuildIT {
     }
 
     private static void restoreAndCompare(String version, long seed, Path root) throws Exception {
-        var programs = EtcdPrograms.of(version);
+        var programs = EtcdTestBinaries.of(version);
         LiveHistory history;
         try (var member =
                 PlainMember.create(programs, root.resolve("source"), batchLimit(version))) {
@@ -217,7 +217,7 @@ class RebuildIT {
         for (var sample : history.samples()) {
             switch (plan.hashKv(sample.revision(), sample.compactRevision())) {
                 case HashKv.Hash hash -> {
-                    assertThat(hash.agreesWith(sample.hash()))
+                    assertThat(hash.matches(sample.hash()))
                             .as("%s against %s", hash, sample)
                             .isTrue();
                     compared++;

@@ -52,7 +52,7 @@ class S3AccessIT {
         server = S3Server.shared();
         server.createBucket("backups");
         certificate = ServerCertificate.selfSigned(directory, "ip:127.0.0.1");
-        tls = FaultyProxy.before(server.endpoint(), certificate.context());
+        tls = FaultyProxy.inFrontOf(server.endpoint(), certificate.context());
     }
 
     @AfterAll
@@ -67,7 +67,7 @@ class S3AccessIT {
                         Optional.of(endpoint), Optional.empty(), pathStyle, caFile);
         return Stores.open(
                 new StoreAddress.S3(bucket, "access", options),
-                StoreSettings.DEFAULT.withKeys(keys).withPatience(2, Duration.ofSeconds(20)));
+                StoreSettings.DEFAULT.withKeys(keys).withRetries(2, Duration.ofSeconds(20)));
     }
 
     private static BackupStore open(URI endpoint, Optional<Path> caFile) {

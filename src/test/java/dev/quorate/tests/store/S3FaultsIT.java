@@ -59,7 +59,7 @@ class S3FaultsIT {
     S3FaultsIT(@TempDir Path directory) throws IOException {
         server = S3Server.startWithoutSignatures(directory);
         server.createBucket("backups");
-        proxy = FaultyProxy.before(server.endpoint());
+        proxy = FaultyProxy.inFrontOf(server.endpoint());
     }
 
     @AfterAll
@@ -71,8 +71,8 @@ class S3FaultsIT {
     @BeforeEach
     void beginsInOrder() {
         places++;
-        proxy.behave(Action.Forward::new);
-        proxy.forgetRequests();
+        proxy.setBehavior(Action.Forward::new);
+        proxy.clearRequests();
     }
 
     private BackupStore open() {
@@ -120,9 +120,9 @@ class S3FaultsIT {
         return request.method().equals("POST") && request.target().contains("uploadId=");
     }
 
-    private void misbehave(int times, Predicate<Request> when, FaultyProxy.Behaviour how) {
+    private void misbehave(int times, Predicate<Request> when, FaultyProxy.Behavior how) {
         var left = new AtomicInteger(times);
-        proxy.behave(request ->
+        proxy.setBehavior(request ->
                 when.test(request) && left.getAndDecrement() > 0
                         ? how.on(request)
                         : new Action.Forward(request));
@@ -146,7 +146,7 @@ class S3FaultsIT {
     @ValueSource(ints = {1000, SEVERAL_PARTS})
     void takesItsOwnSuccessForASuccessWhenTheAnswerWasLost(int length) throws Exception {
         try (var store = open()) {
-            misbehave(1, S3FaultsIT::isWriteOfData, Action.LoseAnswer::new);
+            misbehave(1, S3FaultsIT::isWriteOfData, Action.DropResponse::new);
             var bytes = Sample.bytes(1, length);
 
             var result = store.put(KEY, ObjectSource.of(bytes), PutCondition.IF_ABSENT);
@@ -162,11 +162,11 @@ class S3FaultsIT {
     void stillSeesAnothersObjectWhenTheAnswerWasLost() throws Exception {
         try (var store = open()) {
             store.put(KEY, ObjectSource.of(new byte[] {1}), PutCondition.IF_ABSENT);
-            misbehave(1, S3FaultsIT::isWriteOfData, Action.LoseAnswer::new);
+            misbehave(1, S3FaultsIT::isWriteOfData, Action.DropResponse::new);
 
             var result = store.put(KEY, ObjectSource.of(new byte[] {2}), PutCondition.IF_ABSENT);
 
-            assertThat(result).isInstanceOf(PutResult.AlreadyThere.class);
+            assertThat(result).isInstanceOf(PutResult.AlreadyExists.class);
             assertThat(read(store, KEY)).containsExactly(1);
         }
     }
@@ -212,7 +212,7 @@ class S3FaultsIT {
     @Test
     void saysThatTheServerStaysBusy() throws Exception {
         try (var store = open()) {
-            proxy.behave(_ -> new Action.Answer(503, "SlowDown"));
+            proxy.setBehavior(_ -> new Action.Answer(503, "SlowDown"));
 
             assertFails(() -> store.list(""), ErrorCode.STORE_BUSY, "503 SlowDown", "3 attempts");
         }
@@ -223,7 +223,7 @@ class S3FaultsIT {
     void endsByItsDeadlineWhenTheServerSaysNothing() throws Exception {
         var forever = Duration.ofHours(24);
         try (var store = open(2, forever, Duration.ofMillis(500), forever)) {
-            proxy.behave(_ -> new Action.Hang());
+            proxy.setBehavior(_ -> new Action.Hang());
 
             assertFails(() -> store.find(KEY), ErrorCode.STORE_TIMEOUT, "timed out");
         }
@@ -237,7 +237,7 @@ class S3FaultsIT {
             misbehave(
                     1,
                     S3FaultsIT::isCompletion,
-                    request -> new Action.Late(request, attempt.multipliedBy(2)));
+                    request -> new Action.Delay(request, attempt.multipliedBy(2)));
 
             assertThat(
                             store.put(
@@ -253,7 +253,7 @@ class S3FaultsIT {
     @ParameterizedTest
     @CsvSource({"501, NotImplemented", "400, InvalidArgument"})
     void looksBeforeItWritesWhereConditionsAreRefused(int status, String code) throws Exception {
-        proxy.behave(request ->
+        proxy.setBehavior(request ->
                 request.has("If-None-Match")
                         ? new Action.Answer(status, code)
                         : new Action.Forward(request));
@@ -263,19 +263,19 @@ class S3FaultsIT {
 
     @Test
     void looksBeforeItWritesWhereConditionsAreIgnored() throws Exception {
-        proxy.behave(request -> new Action.Forward(request.without("If-None-Match")));
+        proxy.setBehavior(request -> new Action.Forward(request.without("If-None-Match")));
 
         assertCarefulWith(ConditionalWrites.IGNORED, ConditionalWrites.IGNORED, "ignores");
     }
 
     @Test
     void findsOutThatConditionsAreIgnoredForObjectsOfManyPartsAlone() throws Exception {
-        proxy.behave(request ->
+        proxy.setBehavior(request ->
                 new Action.Forward(
                         isCompletion(request) ? request.without("If-None-Match") : request));
 
         assertCarefulWith(
-                ConditionalWrites.HONOURED, ConditionalWrites.IGNORED, "multipart uploads");
+                ConditionalWrites.HONORED, ConditionalWrites.IGNORED, "multipart uploads");
     }
 
     private void assertCarefulWith(
@@ -291,12 +291,12 @@ class S3FaultsIT {
                         .isEqualTo(store.put(key, first, PutCondition.IF_ABSENT))
                         .isInstanceOf(PutResult.Stored.class);
                 assertThat(store.put(key, second, PutCondition.IF_ABSENT))
-                        .isInstanceOf(PutResult.AlreadyThere.class);
+                        .isInstanceOf(PutResult.AlreadyExists.class);
                 assertThat(read(store, key)).isEqualTo(Sample.bytes(1, length));
             }
             assertThat(store.capabilities().conditionalPut()).isEqualTo(ofPut);
             assertThat(store.capabilities().conditionalMultipart()).isEqualTo(ofMultipart);
-            assertThat(store.capabilities().caveats()).anyMatch(text -> text.contains(caveat));
+            assertThat(store.capabilities().warnings()).anyMatch(text -> text.contains(caveat));
             assertThat(store.list("").map(object -> object.key().text()))
                     .containsExactly("prod/1000", "prod/" + SEVERAL_PARTS);
         }
@@ -324,7 +324,7 @@ class S3FaultsIT {
                     .anyMatch(request ->
                             request.method().equals("DELETE")
                                     && request.target().contains("uploadId="));
-            proxy.behave(Action.Forward::new);
+            proxy.setBehavior(Action.Forward::new);
             assertThat(store.find(KEY)).isEmpty();
         }
     }
@@ -342,7 +342,7 @@ class S3FaultsIT {
             assertThatThrownBy(() -> crashed.put(KEY, source, PutCondition.ALWAYS))
                     .isInstanceOf(OperatorException.class);
         }
-        proxy.behave(Action.Forward::new);
+        proxy.setBehavior(Action.Forward::new);
 
         assertThat(uploadsAbortedBy(Duration.ofHours(24))).isZero();
         assertThat(uploadsAbortedBy(Duration.ZERO)).isEqualTo(1);
@@ -350,7 +350,7 @@ class S3FaultsIT {
     }
 
     private long uploadsAbortedBy(Duration abandonedAfter) throws Exception {
-        proxy.forgetRequests();
+        proxy.clearRequests();
         try (var store = open(3, Duration.ofSeconds(20), abandonedAfter)) {
             var source = ObjectSource.of(Sample.bytes(2, SEVERAL_PARTS));
             assertThat(store.put(new ObjectKey("prod/other"), source, PutCondition.ALWAYS))
@@ -365,7 +365,7 @@ class S3FaultsIT {
     void refusesOtherBytesThanItAskedFor() throws Exception {
         try (var store = open()) {
             store.put(KEY, ObjectSource.of(new byte[] {1, 2, 3}), PutCondition.ALWAYS);
-            proxy.behave(request -> new Action.Forward(request.without("Range")));
+            proxy.setBehavior(request -> new Action.Forward(request.without("Range")));
 
             assertThatThrownBy(() -> store.open(KEY, 1))
                     .isInstanceOf(IOException.class)
@@ -422,7 +422,7 @@ class S3FaultsIT {
         var theirs =
                 DateTimeFormatter.RFC_1123_DATE_TIME.format(
                         Instant.now().plus(Duration.ofHours(1)).atOffset(ZoneOffset.UTC));
-        proxy.behave(
+        proxy.setBehavior(
                 _ -> new Action.Answer(403, "RequestTimeTooSkewed", List.of("Date: " + theirs)));
 
         assertFails(
@@ -434,7 +434,7 @@ class S3FaultsIT {
 
     @Test
     void tellsTheRegionThatTheBucketLiesIn() {
-        proxy.behave(_ ->
+        proxy.setBehavior(_ ->
                 new Action.Answer(
                         301, "PermanentRedirect", List.of("x-amz-bucket-region: eu-west-3")));
 
@@ -443,7 +443,7 @@ class S3FaultsIT {
 
     @Test
     void doesNotFollowARedirectToAnotherHost() {
-        proxy.behave(_ ->
+        proxy.setBehavior(_ ->
                 new Action.Answer(
                         307,
                         "TemporaryRedirect",

@@ -12,25 +12,25 @@ import java.time.Duration;
 ///   again
 /// @param catchUpRevisionsMax the lag beyond which a new base snapshot is taken; to catch up, etcd
 ///   rereads its remaining history for every 1,000 revisions and stalls writes meanwhile
-/// @param lookEvery the interval for polling the cluster revision, which bounds the uncertainty of
+/// @param pollEvery the interval for polling the cluster revision, which bounds the uncertainty of
 ///   change timestamps
 /// @param sampleEvery the interval for sampling HashKV, which blocks writes on the member while it
 ///   runs
 /// @param listEvery the interval for listing all leases, because leases without keys appear in no
 ///   event
-/// @param patience the timeout of one request to a member
-/// @param rest the delay before a retry after a member or store error
+/// @param timeout the timeout of one request to a member
+/// @param retryDelay the delay before a retry after a member or store error
 public record ArchiveSettings(
         Duration flushEvery,
         long flushBytes,
         int mergeSegments,
         long spoolBytesMax,
         long catchUpRevisionsMax,
-        Duration lookEvery,
+        Duration pollEvery,
         Duration sampleEvery,
         Duration listEvery,
-        Duration patience,
-        Duration rest) {
+        Duration timeout,
+        Duration retryDelay) {
     public static final ArchiveSettings DEFAULT =
             new ArchiveSettings(
                     Duration.ofSeconds(5),
@@ -60,11 +60,11 @@ public record ArchiveSettings(
                 mergeSegments,
                 Math.max(bytes, spoolBytesMax),
                 catchUpRevisionsMax,
-                lookEvery,
+                pollEvery,
                 sampleEvery,
                 listEvery,
-                patience,
-                rest);
+                timeout,
+                retryDelay);
     }
 
     public ArchiveSettings withLimits(long spoolBytes, long catchUpRevisions) {
@@ -74,25 +74,25 @@ public record ArchiveSettings(
                 mergeSegments,
                 spoolBytes,
                 catchUpRevisions,
-                lookEvery,
+                pollEvery,
                 sampleEvery,
                 listEvery,
-                patience,
-                rest);
+                timeout,
+                retryDelay);
     }
 
-    public ArchiveSettings withLooks(Duration look, Duration sample) {
+    public ArchiveSettings withPolling(Duration poll, Duration sample) {
         return new ArchiveSettings(
                 flushEvery,
                 flushBytes,
                 mergeSegments,
                 spoolBytesMax,
                 catchUpRevisionsMax,
-                look,
+                poll,
                 sample,
                 listEvery,
-                patience,
-                rest);
+                timeout,
+                retryDelay);
     }
 
     public ArchiveSettings withLists(Duration every) {
@@ -102,10 +102,10 @@ public record ArchiveSettings(
                 mergeSegments,
                 spoolBytesMax,
                 catchUpRevisionsMax,
-                lookEvery,
+                pollEvery,
                 sampleEvery,
                 every,
-                patience,
-                rest);
+                timeout,
+                retryDelay);
     }
 }

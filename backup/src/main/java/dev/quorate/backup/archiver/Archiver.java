@@ -4,9 +4,9 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.archiver.WatchOutcome.Compacted;
-import dev.quorate.backup.archiver.WatchOutcome.Hole;
 import dev.quorate.backup.archiver.WatchOutcome.Lost;
 import dev.quorate.backup.archiver.WatchOutcome.RolledBack;
+import dev.quorate.backup.archiver.WatchOutcome.Skipped;
 import dev.quorate.backup.archiver.WatchOutcome.SpoolFull;
 import dev.quorate.backup.archiver.WatchOutcome.Stopped;
 import dev.quorate.backup.archiver.WatchOutcome.TooFarBehind;
@@ -41,38 +41,38 @@ import java.util.concurrent.TimeUnit;
 public final class Archiver {
     private static final Logger LOG = LoggerFactory.getLogger(Archiver.class);
     private static final Duration PAUSE_MAX = Duration.ofSeconds(30);
-    private static final Set<ErrorCode> LASTING_REFUSALS =
+    private static final Set<ErrorCode> FATAL_ERRORS =
             Set.of(ErrorCode.STORE_OF_ANOTHER_CLUSTER, ErrorCode.FOREIGN_CLUSTER);
 
     /// etcd opens no other watch while it reads the history for one
     /// (`server/storage/mvcc/watchable_store.go`, syncWatchers), so retrying early makes the delay
     /// worse.
-    private static final Duration WATCH_PATIENCE = Duration.ofSeconds(60);
+    private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(60);
 
     private static final Duration DRAIN_MAX = Duration.ofSeconds(20);
 
     /// The number of times that watches may skip a revision before the loss is treated as
     /// permanent.
-    static final int HOLES_MAX = 6;
+    static final int SKIPS_MAX = 6;
 
     /// The number of members that must confirm a rollback, because a single member may be corrupt.
-    static final int WITNESSES = 2;
+    static final int ROLLBACK_CONFIRMATIONS = 2;
 
     private final ArchiverSetup setup;
     private final Spool spool;
     private final ArchiverProgress progress;
-    private final ResumePointResolver positions;
+    private final ResumePointResolver resolver;
     private final LeaseTtlFetcher leases;
-    private final SegmentUploader publication;
-    private final MergedSegmentCleaner tidying;
+    private final SegmentUploader uploader;
+    private final MergedSegmentCleaner cleaner;
     private final CountDownLatch stop = new CountDownLatch(1);
-    private int holes;
+    private int skips;
 
     /// The members whose history has differed from the archive since it last advanced.
-    private final Set<Endpoint> setBack = new HashSet<>();
+    private final Set<Endpoint> rolledBack = new HashSet<>();
 
     /// The members whose data differs from the chain's base snapshot.
-    private Set<Endpoint> astray = Set.of();
+    private Set<Endpoint> diverged = Set.of();
 
     /// The maximum lag in revisions, or 0 until it is determined. A busy cluster advances while a
     /// snapshot is uploaded, so another snapshot would not reduce the initial lag.
@@ -82,10 +82,10 @@ public final class Archiver {
         this.setup = setup;
         this.spool = new Spool(setup.spool(), setup.storeIdentity());
         this.progress = new ArchiverProgress(spool);
-        this.positions = new ResumePointResolver(setup, spool, progress);
-        this.leases = new LeaseTtlFetcher(setup.changes(), setup.clock(), setup.settings());
-        this.publication = new SegmentUploader(spool, setup.log(), setup.gate(), progress);
-        this.tidying = new MergedSegmentCleaner(setup.log(), setup.gate(), setup.spool());
+        this.resolver = new ResumePointResolver(setup, spool, progress);
+        this.leases = new LeaseTtlFetcher(setup.watchClient(), setup.clock(), setup.settings());
+        this.uploader = new SegmentUploader(spool, setup.log(), setup.gate(), progress);
+        this.cleaner = new MergedSegmentCleaner(setup.log(), setup.gate(), setup.spool());
     }
 
     /// Returns the current status. Thread-safe.
@@ -103,31 +103,31 @@ public final class Archiver {
     ///
     /// @throws OperatorException if the members or the repository belong to another cluster
     public void run() throws IOException, InterruptedException {
-        var inspection =
+        var sampler =
                 new ClusterSampler(
-                        setup.changes(),
+                        setup.watchClient(),
                         setup.etcd(),
                         setup.sources(),
-                        new AuthChangeSnapshots(setup.bases(), positions::users),
-                        positions::takeLateBase,
+                        new AuthChangeSnapshots(setup.bases(), resolver::users),
+                        resolver::takePendingSnapshot,
                         setup.settings(),
                         progress,
                         setup.clock());
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             try {
-                start(threads, publication::run);
-                start(threads, inspection::run);
-                start(threads, inspection::runForSamples);
-                start(threads, inspection::runForUsers);
+                start(threads, uploader::run);
+                start(threads, sampler::run);
+                start(threads, sampler::runForSamples);
+                start(threads, sampler::runForUsers);
                 start(threads, () -> leases.run(this::followed));
-                start(threads, tidying::run);
+                start(threads, cleaner::run);
                 archive();
                 spool.awaitBelow(0, DRAIN_MAX);
             } finally {
                 threads.shutdownNow();
             }
         } finally {
-            progress.state(State.ENDED);
+            progress.state(State.STOPPED);
         }
     }
 
@@ -135,17 +135,17 @@ public final class Archiver {
     ///
     /// @return false if the upload must be retried
     boolean publish() throws InterruptedException {
-        return publication.next(Duration.ZERO);
+        return uploader.next(Duration.ZERO);
     }
 
     /// Takes the pending base snapshot, if a chain started without one.
-    void takeLateBase() throws IOException, InterruptedException {
-        positions.takeLateBase();
+    void takePendingSnapshot() throws IOException, InterruptedException {
+        resolver.takePendingSnapshot();
     }
 
     /// Deletes the segments that were already redundant at the previous call.
-    void tidy() throws IOException, InterruptedException {
-        tidying.tidy();
+    void cleanUp() throws IOException, InterruptedException {
+        cleaner.cleanUp();
     }
 
     @FunctionalInterface
@@ -176,7 +176,7 @@ public final class Archiver {
             if (endpoint.isPresent()) {
                 return endpoint.get();
             }
-            SegmentUploader.pause(setup.settings().rest());
+            SegmentUploader.pause(setup.settings().retryDelay());
         }
     }
 
@@ -186,7 +186,7 @@ public final class Archiver {
 
     /// Watches the cluster and writes segments to the spool until stopped.
     void archive() throws IOException, InterruptedException {
-        var start = untilDone(positions::resume);
+        var start = retry(resolver::resume);
         while (start.isPresent()) {
             var at = start.get();
             progress.startFrom(at.position().lineage(), at.position().revision(), at.inStore());
@@ -195,24 +195,24 @@ public final class Archiver {
                 return;
             }
             LOG.atWarn()
-                    .addKeyValue("cluster", setup.backups().cluster())
+                    .addKeyValue("cluster", setup.repository().cluster())
                     .addKeyValue("revision", progress.receivedRevision())
                     .log("cannot continue the archive, starting a new chain: {}", ended);
-            progress.state(State.TAKING_BASE);
-            start = untilDone(() -> positions.after(ended));
+            progress.state(State.SNAPSHOTTING);
+            start = retry(() -> resolver.after(ended));
         }
     }
 
     /// Archives one chain until it cannot be continued.
     private WatchOutcome archive(ChainStart start) throws IOException, InterruptedException {
-        setBack.clear();
-        astray = start.astray();
+        rolledBack.clear();
+        diverged = start.diverged();
         behindMax = start.begins() ? 0 : setup.settings().catchUpRevisionsMax();
-        var sealing = setup.chains().of(start.position().lineage());
-        try (var tail = ActiveSegment.open(spool.tail(), start.position(), sealing)) {
-            var follower =
+        var encryption = setup.chains().of(start.position().lineage());
+        try (var active = ActiveSegment.open(spool.activeFile(), start.position(), encryption)) {
+            var consumer =
                     new WatchConsumer(
-                            tail,
+                            active,
                             spool,
                             setup.gate(),
                             setup.settings(),
@@ -223,15 +223,16 @@ public final class Archiver {
                             this::stopping,
                             start.earliest());
             while (true) {
-                var ended = followAny(tail, follower, start.beforeLast(), sealing.key());
-                follower.seal();
+                var ended = followAny(active, consumer, start.beforeLast(), encryption.key());
+                consumer.flush();
                 if (!(ended instanceof SpoolFull)) {
                     return ended;
                 }
                 progress.state(State.SPOOL_FULL);
                 while (!stopping()
                         && !spool.awaitBelow(
-                                setup.settings().spoolBytesMax() / 2, setup.settings().rest())) {
+                                setup.settings().spoolBytesMax() / 2,
+                                setup.settings().retryDelay())) {
                     progress.throwFailure();
                 }
             }
@@ -240,29 +241,30 @@ public final class Archiver {
 
     /// Watches one member after another, until the outcome is one that another member cannot fix.
     private WatchOutcome followAny(
-            ActiveSegment tail,
-            WatchConsumer follower,
+            ActiveSegment active,
+            WatchConsumer consumer,
             Optional<ChainHash> beforeFirst,
             ChainKey key)
             throws IOException, InterruptedException {
         while (!stopping()) {
             progress.state(State.CONNECTING);
-            follower.sealWhenOld();
+            consumer.flushIfDue();
             var members = sources();
             for (var endpoint : members) {
-                var known = tail.beforeLast().or(() -> beforeFirst);
-                var ended = follow(endpoint, tail, follower, known, key);
-                if (!passing(ended, endpoint, members.size())) {
+                var known = active.beforeLast().or(() -> beforeFirst);
+                var ended = follow(endpoint, active, consumer, known, key);
+                if (!shouldRetry(ended, endpoint, members.size())) {
                     return ended;
                 }
                 LOG.atDebug()
                         .addKeyValue("member", endpoint)
                         .log("watch ended, trying the next member: {}", ended);
-                follower.sealWhenOld();
+                consumer.flushIfDue();
                 // Check the next member immediately: a rolled-back cluster may soon pass the
                 // archived revision.
                 if (!(ended instanceof RolledBack)
-                        && stop.await(setup.settings().rest().toMillis(), TimeUnit.MILLISECONDS)) {
+                        && stop.await(
+                                setup.settings().retryDelay().toMillis(), TimeUnit.MILLISECONDS)) {
                     break;
                 }
             }
@@ -274,23 +276,23 @@ public final class Archiver {
     /// Records the problem and returns whether another member should be tried.
     ///
     /// @param members the number of healthy members
-    private boolean passing(WatchOutcome ended, Endpoint endpoint, int members) {
+    private boolean shouldRetry(WatchOutcome ended, Endpoint endpoint, int members) {
         return switch (ended) {
             case Lost(var reason) -> {
                 progress.problem(reason);
                 yield true;
             }
-            case Hole hole -> {
+            case Skipped hole -> {
                 progress.problem(
                         "the watch returned revision %d, expected %d"
                                 .formatted(hole.found(), hole.expected()));
-                holes++;
-                yield holes < HOLES_MAX;
+                skips++;
+                yield skips < SKIPS_MAX;
             }
             case RolledBack(var how) -> {
                 progress.problem("member %s: %s".formatted(endpoint, how));
-                setBack.add(endpoint);
-                yield setBack.size() < Math.min(WITNESSES, members);
+                rolledBack.add(endpoint);
+                yield rolledBack.size() < Math.min(ROLLBACK_CONFIRMATIONS, members);
             }
             case Stopped _, Compacted _, TooFarBehind _, SpoolFull _ -> false;
         };
@@ -306,24 +308,24 @@ public final class Archiver {
         } catch (OperatorException none) {
             progress.problem(String.valueOf(none.getMessage()));
         }
-        stop.await(setup.settings().rest().toMillis(), TimeUnit.MILLISECONDS);
+        stop.await(setup.settings().retryDelay().toMillis(), TimeUnit.MILLISECONDS);
         return List.of();
     }
 
     private WatchOutcome follow(
             Endpoint endpoint,
-            ActiveSegment tail,
-            WatchConsumer follower,
+            ActiveSegment active,
+            WatchConsumer consumer,
             Optional<ChainHash> beforeLast,
             ChainKey key)
             throws IOException, InterruptedException {
-        var changes = setup.changes();
-        var patience = setup.settings().patience();
+        var changes = setup.watchClient();
+        var timeout = setup.settings().timeout();
         try {
             // This linearizable read also confirms that the member has a leader.
-            var now = changes.revision(endpoint, patience);
-            setup.requireSameCluster(now.clusterId(), tail.position().lineage());
-            long last = tail.revision();
+            var now = changes.revision(endpoint, timeout);
+            setup.requireSameCluster(now.clusterId(), active.position().lineage());
+            long last = active.revision();
             if (now.revision() < last) {
                 return new RolledBack(
                         "the cluster is at revision %d, but the archive is already at %d"
@@ -340,25 +342,25 @@ public final class Archiver {
             if (compactedAtNext(endpoint, last, now.revision())) {
                 return new Compacted(last + 1);
             }
-            if (astray.contains(endpoint)) {
+            if (diverged.contains(endpoint)) {
                 return new RolledBack("its data differs from the newest snapshot");
             }
             // A compaction at the last revision may have removed some of its events, so it cannot
             // be compared.
-            var checks = beforeLast.isPresent() && changes.readable(endpoint, last - 1, patience);
-            try (var stream = changes.watch(endpoint, checks ? last : last + 1, WATCH_PATIENCE)) {
+            var checks = beforeLast.isPresent() && changes.readable(endpoint, last - 1, timeout);
+            try (var stream = changes.watch(endpoint, checks ? last : last + 1, WATCH_TIMEOUT)) {
                 progress.connected(endpoint);
                 var received = progress.receivedRevision();
                 var ended =
-                        follower.follow(
+                        consumer.follow(
                                 stream,
                                 checks
                                         ? beforeLast.map(before ->
-                                                new RevisionCheck(before, tail.position(), key))
+                                                new RevisionCheck(before, active.position(), key))
                                         : Optional.empty());
-                if (tail.revision() > received) {
-                    holes = 0;
-                    setBack.clear();
+                if (active.revision() > received) {
+                    skips = 0;
+                    rolledBack.clear();
                 }
                 return ended;
             }
@@ -371,10 +373,10 @@ public final class Archiver {
     /// but before 3.4.34 and 3.5.16 it silently omits the revision's deletions.
     private boolean compactedAtNext(Endpoint endpoint, long last, long now)
             throws EtcdException, InterruptedException {
-        var patience = setup.settings().patience();
+        var timeout = setup.settings().timeout();
         return now > last
-                && !setup.changes().readable(endpoint, last, patience)
-                && setup.changes().readable(endpoint, last + 1, patience);
+                && !setup.watchClient().readable(endpoint, last, timeout)
+                && setup.watchClient().readable(endpoint, last + 1, timeout);
     }
 
     @FunctionalInterface
@@ -386,15 +388,14 @@ public final class Archiver {
     /// download a whole snapshot.
     ///
     /// @return empty if the archiver was stopped first
-    private <T> Optional<T> untilDone(Attempt<T> attempt) throws InterruptedException {
-        var pause = setup.settings().rest();
+    private <T> Optional<T> retry(Attempt<T> attempt) throws InterruptedException {
+        var pause = setup.settings().retryDelay();
         while (!stopping()) {
             progress.throwFailure();
             try {
                 return Optional.of(attempt.run());
             } catch (OperatorException refused) {
-                if (refused.failure() == Failure.REFUSED
-                        && LASTING_REFUSALS.contains(refused.code())) {
+                if (refused.failure() == Failure.REFUSED && FATAL_ERRORS.contains(refused.code())) {
                     throw refused;
                 }
                 progress.problem(String.valueOf(refused.getMessage()));

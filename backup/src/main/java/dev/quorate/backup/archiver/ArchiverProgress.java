@@ -5,8 +5,8 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.log.segment.LocalSegment;
 import dev.quorate.backup.status.ArchiverStatus;
-import dev.quorate.backup.status.ArchiverStatus.Deliveries;
 import dev.quorate.backup.status.ArchiverStatus.State;
+import dev.quorate.backup.status.ArchiverStatus.Uploads;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
 
@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /// Holds the state that the archiver's threads share, and derives the [ArchiverStatus] from it.
 final class ArchiverProgress {
     private static final int GAPS_MAX = 1000;
-    private static final int MARKS_MAX = 32;
+    private static final int SAMPLES_MAX = 32;
 
     private final Spool spool;
 
@@ -32,7 +32,7 @@ final class ArchiverProgress {
 
     private final RevisionTimestamps storeTimes = new RevisionTimestamps();
     private final List<Gap> gaps = new ArrayList<>();
-    private final List<HashKvSample> marks = new ArrayList<>();
+    private final List<HashKvSample> samples = new ArrayList<>();
     private State state = State.STARTING;
     private Optional<LineageId> lineage = Optional.empty();
     private Optional<Endpoint> endpoint = Optional.empty();
@@ -41,7 +41,7 @@ final class ArchiverProgress {
     private Optional<String> storeProblem = Optional.empty();
 
     /// The start revision of a chain whose base snapshot is pending.
-    private OptionalLong lacksBase = OptionalLong.empty();
+    private OptionalLong pendingBase = OptionalLong.empty();
 
     private Optional<String> baseProblem = Optional.empty();
     private Optional<String> rollback = Optional.empty();
@@ -51,10 +51,10 @@ final class ArchiverProgress {
     private long archivedRevision;
     private long clusterRevision;
     private long connections;
-    private long lookedNanos = System.nanoTime();
+    private long polledNanos = System.nanoTime();
     private Optional<Long> compactRevision = Optional.empty();
     private long forks;
-    private Deliveries deliveries = Deliveries.NONE;
+    private Uploads uploads = Uploads.NONE;
 
     /// The last uploaded revision of each lineage.
     private final Map<LineageId, Long> published = new HashMap<>();
@@ -82,7 +82,7 @@ final class ArchiverProgress {
                 gaps,
                 compactRevision,
                 forks,
-                deliveries,
+                uploads,
                 usersChanged,
                 storeProblem.or(() -> baseProblem).or(() -> problem));
     }
@@ -98,7 +98,7 @@ final class ArchiverProgress {
         if (!lineage.equals(Optional.of(in))) {
             changeTimes.clear();
             storeTimes.clear();
-            marks.clear();
+            samples.clear();
             clusterRevision = 0;
             currentAsOf = Optional.empty();
         }
@@ -106,7 +106,9 @@ final class ArchiverProgress {
         receivedRevision = revision;
         // Segments from a previous run may have been uploaded while the store was being read.
         archivedRevision =
-                lacksBase.isPresent() ? inStore : Math.max(inStore, published.getOrDefault(in, 0L));
+                pendingBase.isPresent()
+                        ? inStore
+                        : Math.max(inStore, published.getOrDefault(in, 0L));
         rollback = Optional.empty();
     }
 
@@ -118,7 +120,7 @@ final class ArchiverProgress {
         endpoint = Optional.of(to);
         connections++;
         problem = Optional.empty();
-        state = State.FOLLOWING;
+        state = State.STREAMING;
     }
 
     synchronized Optional<Endpoint> endpoint() {
@@ -130,9 +132,9 @@ final class ArchiverProgress {
     }
 
     /// Records a failed segment upload.
-    synchronized void refused(String why) {
+    synchronized void uploadFailed(String why) {
         storeProblem = Optional.of(why);
-        deliveries = deliveries.andFailure();
+        uploads = uploads.andFailure();
     }
 
     void received(long revision, int events) {
@@ -144,12 +146,12 @@ final class ArchiverProgress {
         return receivedRevision;
     }
 
-    synchronized void published(LocalSegment sealed) {
+    synchronized void published(LocalSegment segment) {
         storeProblem = Optional.empty();
-        deliveries = deliveries.and(sealed);
-        published.merge(sealed.lineage(), sealed.last(), Math::max);
-        if (lineage.equals(Optional.of(sealed.lineage())) && lacksBase.isEmpty()) {
-            archived(sealed.last());
+        uploads = uploads.and(segment);
+        published.merge(segment.lineage(), segment.last(), Math::max);
+        if (lineage.equals(Optional.of(segment.lineage())) && pendingBase.isEmpty()) {
+            archived(segment.last());
         }
     }
 
@@ -167,39 +169,39 @@ final class ArchiverProgress {
     /// snapshot is stored.
     ///
     /// @param start the start revision of the chain; empty if no snapshot is pending
-    synchronized void lacksBase(OptionalLong start) {
-        lacksBase = start;
+    synchronized void pendingBase(OptionalLong start) {
+        pendingBase = start;
         baseProblem = Optional.empty();
     }
 
     /// @param start the start revision of the chain that needs the snapshot
     synchronized void baseFailed(long start, String why) {
-        if (lacksBase.equals(OptionalLong.of(start))) {
+        if (pendingBase.equals(OptionalLong.of(start))) {
             baseProblem = Optional.of(why);
         }
     }
 
     /// Records that the chain starting at this revision now has its base snapshot.
-    synchronized void based(LineageId in, long start) {
-        if (lacksBase.equals(OptionalLong.of(start))) {
-            lacksBase(OptionalLong.empty());
+    synchronized void baseStored(LineageId in, long start) {
+        if (pendingBase.equals(OptionalLong.of(start))) {
+            pendingBase(OptionalLong.empty());
             if (lineage.equals(Optional.of(in))) {
                 archived(Math.max(start, published.getOrDefault(in, 0L)));
             }
         }
     }
 
-    synchronized void looked(RevisionTimestamps.Look look) {
-        lookedNanos = System.nanoTime();
-        clusterRevision = look.revision();
-        changeTimes.add(look);
-        storeTimes.add(look);
+    synchronized void polled(RevisionTimestamps.Observation poll) {
+        polledNanos = System.nanoTime();
+        clusterRevision = poll.revision();
+        changeTimes.add(poll);
+        storeTimes.add(poll);
         currentAsOf = storeTimes.before(archivedRevision + 1).or(() -> currentAsOf);
     }
 
     /// Returns the [System#nanoTime] of the last successful linearizable read.
-    synchronized long lookedNanos() {
-        return lookedNanos;
+    synchronized long polledNanos() {
+        return polledNanos;
     }
 
     synchronized long clusterRevision() {
@@ -235,17 +237,17 @@ final class ArchiverProgress {
 
     /// @param of the lineage at the time of the request; the same revision has different data in
     ///   another lineage
-    synchronized void mark(LineageId of, HashKvSample mark) {
-        if (lineage.equals(Optional.of(of)) && marks.size() < MARKS_MAX) {
-            marks.add(mark);
+    synchronized void addSample(LineageId of, HashKvSample addSample) {
+        if (lineage.equals(Optional.of(of)) && samples.size() < SAMPLES_MAX) {
+            samples.add(addSample);
         }
     }
 
     /// Removes and returns the samples that belong in a segment ending at this revision.
-    synchronized List<HashKvSample> takeMarks(long last) {
-        var ripe = marks.stream().filter(mark -> mark.revision() <= last).toList();
-        marks.removeAll(ripe);
-        return ripe;
+    synchronized List<HashKvSample> takeSamples(long last) {
+        var due = samples.stream().filter(addSample -> addSample.revision() <= last).toList();
+        samples.removeAll(due);
+        return due;
     }
 
     synchronized void auth(AuthState seen) {

@@ -26,11 +26,11 @@ import java.time.InstantSource;
 public record ArchiverSetup(
         String uid,
         LineageId lineage,
-        WatchClient changes,
+        WatchClient watchClient,
         Etcd etcd,
         WatchSources sources,
         BaseSnapshots bases,
-        BackupRepository backups,
+        BackupRepository repository,
         ChangeLog log,
         String storeIdentity,
         SigningKey key,
@@ -50,7 +50,7 @@ public record ArchiverSetup(
                     "cannot archive: the members report cluster ID %s, but the archive belongs to cluster ID %s"
                             .formatted(found, archived.clusterId()),
                     "No changes from these members were archived.",
-                    "quorate cluster status -c " + backups.cluster());
+                    "quorate cluster status -c " + repository.cluster());
         }
     }
 }

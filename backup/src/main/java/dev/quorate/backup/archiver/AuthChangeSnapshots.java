@@ -9,66 +9,66 @@ import java.io.IOException;
 /// A script that repeatedly grants the same roles also changes the auth revision, so the delay
 /// between snapshots grows exponentially. Failed snapshots are also retried with backoff.
 final class AuthChangeSnapshots {
-    private static final int LOOKS_MAX = 16;
+    private static final int RETRY_POLLS_MAX = 16;
 
     /// One hour at one poll every 30 seconds.
-    private static final int REST_MAX = 120;
+    private static final int COOLDOWN_POLLS_MAX = 120;
 
     private final BaseSnapshots bases;
-    private final Kept kept;
-    private AuthState based = AuthState.UNKNOWN;
+    private final SnapshotAuth newestSnapshot;
+    private AuthState snapshotted = AuthState.UNKNOWN;
     private AuthState latest = AuthState.UNKNOWN;
-    private int looks = 1;
-    private int rest = 1;
-    private int looksLeft = 1;
+    private int retryPolls = 1;
+    private int cooldownPolls = 1;
+    private int pollsLeft = 1;
 
     /// Reads the auth state of the newest snapshot. Auth may have changed while no archiver ran, or
     /// an archiver may have exited before it took the snapshot.
     @FunctionalInterface
-    interface Kept {
+    interface SnapshotAuth {
         /// @return [AuthState#UNKNOWN] if there is no snapshot
         AuthState read() throws IOException;
     }
 
-    AuthChangeSnapshots(BaseSnapshots bases, Kept kept) {
+    AuthChangeSnapshots(BaseSnapshots bases, SnapshotAuth newestSnapshot) {
         this.bases = bases;
-        this.kept = kept;
+        this.newestSnapshot = newestSnapshot;
     }
 
-    void saw(AuthState seen) throws IOException, InterruptedException {
+    void observe(AuthState seen) throws IOException, InterruptedException {
         if (seen.equals(AuthState.UNKNOWN)) {
             return;
         }
         latest = seen;
-        looksLeft--;
-        if (based.equals(AuthState.UNKNOWN)) {
-            based = kept.read();
+        pollsLeft--;
+        if (snapshotted.equals(AuthState.UNKNOWN)) {
+            snapshotted = newestSnapshot.read();
         }
-        if (seen.equals(based)) {
-            if (looksLeft <= -REST_MAX) {
-                rest = 1;
+        if (seen.equals(snapshotted)) {
+            if (pollsLeft <= -COOLDOWN_POLLS_MAX) {
+                cooldownPolls = 1;
             }
             return;
         }
-        if (!based.equals(AuthState.UNKNOWN)) {
-            if (looksLeft > 0) {
+        if (!snapshotted.equals(AuthState.UNKNOWN)) {
+            if (pollsLeft > 0) {
                 return;
             }
-            looks = Math.min(2 * looks, LOOKS_MAX);
-            looksLeft = looks;
+            retryPolls = Math.min(2 * retryPolls, RETRY_POLLS_MAX);
+            pollsLeft = retryPolls;
             // A scheduled snapshot may already include the change.
-            if (!seen.equals(kept.read())) {
+            if (!seen.equals(newestSnapshot.read())) {
                 bases.take("users or roles changed");
-                rest = Math.min(2 * rest, REST_MAX);
+                cooldownPolls = Math.min(2 * cooldownPolls, COOLDOWN_POLLS_MAX);
             }
         }
-        based = seen;
-        looks = 1;
-        looksLeft = rest;
+        snapshotted = seen;
+        retryPolls = 1;
+        pollsLeft = cooldownPolls;
     }
 
     /// Returns whether the last change is still waiting for a snapshot.
     boolean waiting() {
-        return !based.equals(AuthState.UNKNOWN) && !latest.equals(based);
+        return !snapshotted.equals(AuthState.UNKNOWN) && !latest.equals(snapshotted);
     }
 }

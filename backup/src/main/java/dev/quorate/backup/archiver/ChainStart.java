@@ -15,11 +15,11 @@ import java.util.Set;
 /// @param inStore the last revision in the store
 /// @param earliest a lower bound for the commit time of all later changes
 /// @param begins whether a new chain starts here
-/// @param astray the members whose data differs from the base snapshot
+/// @param diverged the members whose data differs from the base snapshot
 record ChainStart(
         LogPosition position,
         Optional<ChainHash> beforeLast,
         long inStore,
         Instant earliest,
         boolean begins,
-        Set<Endpoint> astray) {}
+        Set<Endpoint> diverged) {}

@@ -44,13 +44,13 @@ public final class ClusterArchiver implements AutoCloseable {
     ///
     /// @param store closed by the caller
     /// @param storeAddress recorded locally with each upload
-    /// @param person the user shown as the lock holder while a base snapshot is taken
+    /// @param user the user shown as the lock holder while a base snapshot is taken
     /// @param gate called before each write to the store; may throw
-    public record Place(
+    public record Context(
             BackupStore store,
             StoreAddress storeAddress,
             String toolVersion,
-            String person,
+            String user,
             Gate gate,
             InstantSource clock) {}
 
@@ -59,7 +59,7 @@ public final class ClusterArchiver implements AutoCloseable {
     ///
     /// @param cluster closed by the caller
     /// @throws dev.quorate.OperatorException if the cluster is unreachable or has no quorum
-    public static ClusterArchiver of(Cluster cluster, Place place, ArchiveSettings settings)
+    public static ClusterArchiver of(Cluster cluster, Context context, ArchiveSettings settings)
             throws IOException, InterruptedException {
         new AgeRecipients(cluster.spec().backup().recipients()).check();
         var record = cluster.record();
@@ -67,7 +67,7 @@ public final class ClusterArchiver implements AutoCloseable {
         SourceSelector.order(view, cluster.name());
         var lineage =
                 LineageId.of(view.membership().orElseThrow().clusterId(), record.incarnation());
-        var backups = BackupRepository.open(place.store(), cluster.name());
+        var repository = BackupRepository.open(context.store(), cluster.name());
         var key = cluster.pki().signer();
         var changes = new GrpcWatchClient(Cluster.tls(cluster.pki()));
         var setup =
@@ -77,39 +77,39 @@ public final class ClusterArchiver implements AutoCloseable {
                         changes,
                         cluster.etcd(),
                         () -> sources(cluster),
-                        reason -> base(cluster, backups, place, reason),
-                        backups,
-                        ChangeLog.of(place.store(), cluster),
-                        place.storeAddress().identity(),
+                        reason -> base(cluster, repository, context, reason),
+                        repository,
+                        ChangeLog.of(context.store(), cluster),
+                        context.storeAddress().identity(),
                         key,
                         ChainKeys.of(cluster),
                         SpoolState.directory(cluster.state()),
-                        place.gate(),
+                        context.gate(),
                         settings,
-                        place.clock());
+                        context.clock());
         return new ClusterArchiver(changes, new Archiver(setup));
     }
 
     private static List<Endpoint> sources(Cluster cluster)
             throws IOException, InterruptedException {
         return SourceSelector.order(cluster.observe(OBSERVE_DEADLINE), cluster.name()).stream()
-                .map(member -> Observer.endpoint(member.host().orElseThrow().host()))
+                .map(member -> Observer.endpoint(member.host().orElseThrow().spec()))
                 .toList();
     }
 
     private static BaseSnapshots.Base base(
-            Cluster cluster, BackupRepository backups, Place place, String reason)
+            Cluster cluster, BackupRepository repository, Context context, String reason)
             throws IOException, InterruptedException {
         var what = "base snapshot for the archive of %s: %s".formatted(cluster.name(), reason);
-        try (var hold = cluster.state().locks().takeYielding(Role.BACKUP, what, place.person())) {
+        try (var lock = cluster.state().locks().takeYielding(Role.BACKUP, what, context.user())) {
             var capture =
                     new SnapshotBackup(
                             cluster,
-                            backups,
-                            place.toolVersion(),
-                            place.clock(),
+                            repository,
+                            context.toolVersion(),
+                            context.clock(),
                             TransferListener.none());
-            var captured = capture.run(hold, place.storeAddress());
+            var captured = capture.run(lock, context.storeAddress());
             for (var warning : captured.warnings()) {
                 LOG.atWarn().addKeyValue("cluster", cluster.name()).log("{}: {}", what, warning);
             }

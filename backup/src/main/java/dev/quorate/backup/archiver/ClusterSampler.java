@@ -25,7 +25,7 @@ final class ClusterSampler {
     private static final Duration AUTH_EVERY = Duration.ofSeconds(30);
 
     /// HashKV takes seconds on a large database.
-    private static final Duration HASH_PATIENCE = Duration.ofSeconds(60);
+    private static final Duration HASH_TIMEOUT = Duration.ofSeconds(60);
 
     /// Two followers at the same revision are enough to detect that one is corrupt.
     private static final int SAMPLED_MEMBERS = 2;
@@ -34,7 +34,7 @@ final class ClusterSampler {
     private final Etcd etcd;
     private final WatchSources sources;
     private final AuthChangeSnapshots users;
-    private final DueBase dueBase;
+    private final PendingBase pendingBase;
     private final ArchiveSettings settings;
     private final ArchiverProgress progress;
     private final InstantSource clock;
@@ -47,7 +47,7 @@ final class ClusterSampler {
             Etcd etcd,
             WatchSources sources,
             AuthChangeSnapshots users,
-            DueBase dueBase,
+            PendingBase pendingBase,
             ArchiveSettings settings,
             ArchiverProgress progress,
             InstantSource clock) {
@@ -55,7 +55,7 @@ final class ClusterSampler {
         this.etcd = etcd;
         this.sources = sources;
         this.users = users;
-        this.dueBase = dueBase;
+        this.pendingBase = pendingBase;
         this.settings = settings;
         this.progress = progress;
         this.clock = clock;
@@ -63,13 +63,13 @@ final class ClusterSampler {
 
     /// Polls the revision until interrupted.
     void run() throws InterruptedException {
-        again(this::look);
+        repeat(this::pollRevision);
     }
 
     /// Samples HashKV until interrupted. This needs its own thread, because it is slow on a large
     /// database.
     void runForSamples() throws InterruptedException {
-        again(_ -> {
+        repeat(_ -> {
             if (due(sampleNanos, settings.sampleEvery())) {
                 sampleNanos = System.nanoTime();
                 sample(progress.lineage().orElseThrow());
@@ -79,7 +79,7 @@ final class ClusterSampler {
 
     /// Takes the pending base snapshot, if any.
     @FunctionalInterface
-    interface DueBase {
+    interface PendingBase {
         void take() throws IOException, InterruptedException;
     }
 
@@ -87,11 +87,11 @@ final class ClusterSampler {
     /// thread, because a snapshot would otherwise delay the revision polls that show how current
     /// the archive is.
     void runForUsers() throws InterruptedException {
-        again(endpoint -> {
+        repeat(endpoint -> {
             if (due(authNanos, AUTH_EVERY)) {
                 authNanos = System.nanoTime();
                 try {
-                    dueBase.take();
+                    pendingBase.take();
                 } catch (IOException | OperatorException failed) {
                     LOG.atDebug().setCause(failed).log("cannot take the pending base snapshot");
                 }
@@ -100,17 +100,17 @@ final class ClusterSampler {
         });
     }
 
-    private interface Question {
+    private interface Poll {
         void ask(Endpoint endpoint) throws EtcdException, IOException, InterruptedException;
     }
 
-    private void again(Question question) throws InterruptedException {
+    private void repeat(Poll poll) throws InterruptedException {
         while (true) {
-            SegmentUploader.pause(settings.lookEvery());
+            SegmentUploader.pause(settings.pollEvery());
             var endpoint = progress.endpoint();
             if (endpoint.isPresent()) {
                 try {
-                    question.ask(endpoint.get());
+                    poll.ask(endpoint.get());
                 } catch (EtcdException | IOException | OperatorException unanswered) {
                     LOG.atDebug().setCause(unanswered).log("cannot poll the cluster");
                 }
@@ -124,12 +124,12 @@ final class ClusterSampler {
 
     /// A linearizable read that starts after a revision was received returns at least that
     /// revision, unless the cluster was rolled back.
-    private void look(Endpoint endpoint) throws EtcdException, InterruptedException {
+    private void pollRevision(Endpoint endpoint) throws EtcdException, InterruptedException {
         long known = progress.receivedRevision();
         var at = clock.instant();
-        long revision = changes.revision(endpoint, settings.patience()).revision();
+        long revision = changes.revision(endpoint, settings.timeout()).revision();
         if (revision >= known) {
-            progress.looked(new RevisionTimestamps.Look(at, revision));
+            progress.polled(new RevisionTimestamps.Observation(at, revision));
         } else if (progress.receivedRevision() >= known) {
             progress.rolledBack(
                     "the cluster is at revision %d, but revision %d was already received from it"
@@ -138,10 +138,10 @@ final class ClusterSampler {
     }
 
     private void auth(Endpoint endpoint) throws EtcdException, IOException, InterruptedException {
-        var seen = changes.auth(endpoint, settings.patience());
+        var seen = changes.auth(endpoint, settings.timeout());
         progress.auth(seen);
         try {
-            users.saw(seen);
+            users.observe(seen);
         } finally {
             progress.usersChanged(users.waiting());
         }
@@ -149,15 +149,15 @@ final class ClusterSampler {
 
     private void sample(LineageId lineage) throws IOException, InterruptedException {
         long revision = progress.receivedRevision();
-        var marks = new ArrayList<HashKvSample>();
-        for (var endpoint : sampled(sources.inOrder(), etcd, settings.patience())) {
+        var samples = new ArrayList<HashKvSample>();
+        for (var endpoint : sampled(sources.inOrder(), etcd, settings.timeout())) {
             try {
-                var sample = etcd.hash(endpoint, revision, HASH_PATIENCE);
+                var sample = etcd.hash(endpoint, revision, HASH_TIMEOUT);
                 progress.compacted(sample.compactRevision());
                 // At the compact revision itself, some members report a different hash (etcd
                 // 3.5.5).
                 if (sample.compactRevision() != revision) {
-                    marks.add(
+                    samples.add(
                             new HashKvSample(
                                     sample.member(),
                                     revision,
@@ -172,12 +172,14 @@ final class ClusterSampler {
                         .log("HashKV request failed");
             }
         }
-        marks.forEach(mark -> progress.mark(lineage, mark));
-        if (marks.size() == SAMPLED_MEMBERS && differ(marks.getFirst(), marks.getLast())) {
+        samples.forEach(hashSample -> progress.addSample(lineage, hashSample));
+        if (samples.size() == SAMPLED_MEMBERS && differ(samples.getFirst(), samples.getLast())) {
             progress.problem(
                     "members %s and %s have different data at revision %d"
                             .formatted(
-                                    marks.getFirst().member(), marks.getLast().member(), revision));
+                                    samples.getFirst().member(),
+                                    samples.getLast().member(),
+                                    revision));
         }
     }
 
@@ -185,16 +187,16 @@ final class ClusterSampler {
     /// only if there is no other member.
     ///
     /// @param members the healthy members, followers first; may not include the leader
-    static List<Endpoint> sampled(List<Endpoint> members, Etcd etcd, Duration patience)
+    static List<Endpoint> sampled(List<Endpoint> members, Etcd etcd, Duration timeout)
             throws InterruptedException {
-        var led = !members.isEmpty() && leads(etcd.probe(members.getLast(), patience));
+        var led = !members.isEmpty() && leads(etcd.probe(members.getLast(), timeout));
         long followers = led ? members.size() - 1L : members.size();
         return members.stream().limit(Math.clamp(followers, 1, SAMPLED_MEMBERS)).toList();
     }
 
     private static boolean leads(EndpointProbe member) {
         return member.status()
-                .filter(said -> said.leader().equals(Optional.of(said.member())))
+                .filter(status -> status.leader().equals(Optional.of(status.member())))
                 .isPresent();
     }
 

@@ -45,7 +45,7 @@ final class LeaseTtlFetcher {
     private final WatchClient changes;
     private final InstantSource clock;
     private final ArchiveSettings settings;
-    private final BlockingQueue<Long> unasked = new LinkedBlockingQueue<>(SEEN_MAX);
+    private final BlockingQueue<Long> pending = new LinkedBlockingQueue<>(SEEN_MAX);
     private final BlockingQueue<LeaseGrant> answered = new LinkedBlockingQueue<>();
     private final AtomicInteger open = new AtomicInteger();
 
@@ -67,7 +67,7 @@ final class LeaseTtlFetcher {
     private final Queue<Long> listed = new ArrayDeque<>();
 
     /// The last reported TTL of each live lease, in seconds.
-    private final Map<Long, Long> living = new HashMap<>();
+    private final Map<Long, Long> liveTtls = new HashMap<>();
 
     private long listedNanos;
 
@@ -84,11 +84,11 @@ final class LeaseTtlFetcher {
     }
 
     /// Records that an event refers to a lease. Must be called from a single thread.
-    void saw(long lease) {
+    void observe(long lease) {
         if (lease != 0
                 && seen.merge(lease, Answer.CURRENT, (_, _) -> Answer.DOUBTFUL) == Answer.CURRENT) {
             open.incrementAndGet();
-            if (!unasked.offer(lease)) {
+            if (!pending.offer(lease)) {
                 // If the lease is still live, the next listing finds it.
                 open.decrementAndGet();
                 seen.remove(lease);
@@ -122,28 +122,28 @@ final class LeaseTtlFetcher {
                 list(connection.endpoint());
                 listedNanos = System.nanoTime();
             }
-            var named = unasked.poll(listed.isEmpty() ? POLL.toMillis() : 0, TimeUnit.MILLISECONDS);
+            var named = pending.poll(listed.isEmpty() ? POLL.toMillis() : 0, TimeUnit.MILLISECONDS);
             if (named != null) {
-                answered.add(ask(connection, named));
+                answered.add(query(connection, named));
             } else if (!listed.isEmpty()) {
-                askOfList(connection, listed.remove());
+                queryListed(connection, listed.remove());
             }
         }
     }
 
     private void list(Endpoint endpoint) throws InterruptedException {
         try {
-            var all = changes.leases(endpoint, settings.patience());
-            var gone = new HashSet<>(living.keySet());
+            var all = changes.leases(endpoint, settings.timeout());
+            var gone = new HashSet<>(liveTtls.keySet());
             gone.removeAll(all);
-            living.keySet().removeAll(gone);
+            liveTtls.keySet().removeAll(gone);
             gone.forEach(seen::remove);
             gone.forEach(lease ->
                     found.add(new LeaseGrant(lease, OptionalLong.empty(), clock.instant())));
             listed.clear();
             all.stream()
                     .filter(lease -> seen.get(lease) != Answer.CURRENT)
-                    .sorted(Comparator.comparing(living::containsKey))
+                    .sorted(Comparator.comparing(liveTtls::containsKey))
                     .limit(LISTED_MAX)
                     .forEach(listed::add);
         } catch (EtcdException unanswered) {
@@ -151,23 +151,23 @@ final class LeaseTtlFetcher {
         }
     }
 
-    private void askOfList(Connection connection, long lease) throws InterruptedException {
+    private void queryListed(Connection connection, long lease) throws InterruptedException {
         // An event may have triggered a query in the meantime.
         if (seen.put(lease, Answer.CURRENT) != Answer.CURRENT) {
-            var told = living.get(lease);
-            var grant = ask(connection, lease);
-            if (grant.seconds().isPresent() && !Objects.equals(told, living.get(lease))) {
+            var previous = liveTtls.get(lease);
+            var grant = query(connection, lease);
+            if (grant.seconds().isPresent() && !Objects.equals(previous, liveTtls.get(lease))) {
                 found.add(grant);
             }
         }
     }
 
-    private LeaseGrant ask(Connection connection, long lease) throws InterruptedException {
+    private LeaseGrant query(Connection connection, long lease) throws InterruptedException {
         var seconds = OptionalLong.empty();
         try {
-            seconds = changes.grantedSeconds(connection.endpoint(), lease, settings.patience());
+            seconds = changes.grantedSeconds(connection.endpoint(), lease, settings.timeout());
             if (seconds.isPresent()) {
-                living.put(lease, seconds.getAsLong());
+                liveTtls.put(lease, seconds.getAsLong());
             } else {
                 seen.put(lease, Answer.DOUBTFUL);
             }

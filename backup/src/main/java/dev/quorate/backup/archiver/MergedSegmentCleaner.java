@@ -42,7 +42,7 @@ final class MergedSegmentCleaner {
                 EVERY.multipliedBy(ThreadLocalRandom.current().nextInt(100)).dividedBy(100));
         while (true) {
             try {
-                tidy();
+                cleanUp();
             } catch (OperatorException | IOException refused) {
                 LOG.atDebug().setCause(refused).log("cannot delete the parts of merged segments");
             }
@@ -50,10 +50,10 @@ final class MergedSegmentCleaner {
         }
     }
 
-    void tidy() throws IOException, InterruptedException {
-        var now = log.catalogue().replaced();
+    void cleanUp() throws IOException, InterruptedException {
+        var now = log.catalog().replaced();
         for (var merged : now.entrySet()) {
-            if (before.containsAll(merged.getValue()) && whole(merged.getKey())) {
+            if (before.containsAll(merged.getValue()) && intact(merged.getKey())) {
                 for (var part : merged.getValue()) {
                     gate.pass();
                     log.delete(part);
@@ -64,7 +64,7 @@ final class MergedSegmentCleaner {
     }
 
     /// Verifies the merged segment, because its parts are the only other copy.
-    private boolean whole(Entry merged) throws IOException {
+    private boolean intact(Entry merged) throws IOException {
         var problem = log.inspect(merged, ScratchDirectory.at(directory));
         problem.ifPresent(text ->
                 LOG.atWarn().addKeyValue("segment", merged.key()).log("merged segment {}", text));

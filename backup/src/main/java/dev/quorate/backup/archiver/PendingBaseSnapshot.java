@@ -29,8 +29,8 @@ public final class PendingBaseSnapshot {
     public record Due(LineageId lineage, long kept, long start, String reason) {}
 
     /// Returns the pending base snapshot of a cluster, if any.
-    public static Optional<Due> due(FileClusterState home) throws IOException {
-        return new PendingBaseSnapshot(SpoolState.directory(home)).due();
+    public static Optional<Due> due(FileClusterState state) throws IOException {
+        return new PendingBaseSnapshot(SpoolState.directory(state)).due();
     }
 
     Optional<Due> due() throws IOException {
@@ -60,11 +60,11 @@ public final class PendingBaseSnapshot {
     /// Deletes the record unless a newer chain has replaced it in the meantime.
     synchronized void taken(Due served) throws IOException {
         if (due().equals(Optional.of(served))) {
-            forget();
+            clear();
         }
     }
 
-    synchronized void forget() throws IOException {
+    synchronized void clear() throws IOException {
         Files.deleteIfExists(file);
     }
 }

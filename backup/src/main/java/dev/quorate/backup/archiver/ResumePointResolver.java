@@ -3,9 +3,9 @@ package dev.quorate.backup.archiver;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.archiver.BaseSnapshots.Base;
 import dev.quorate.backup.archiver.WatchOutcome.Compacted;
-import dev.quorate.backup.archiver.WatchOutcome.Hole;
 import dev.quorate.backup.archiver.WatchOutcome.Lost;
 import dev.quorate.backup.archiver.WatchOutcome.RolledBack;
+import dev.quorate.backup.archiver.WatchOutcome.Skipped;
 import dev.quorate.backup.archiver.WatchOutcome.SpoolFull;
 import dev.quorate.backup.archiver.WatchOutcome.Stopped;
 import dev.quorate.backup.archiver.WatchOutcome.TooFarBehind;
@@ -48,51 +48,52 @@ final class ResumePointResolver {
     private static final Duration UNREAD_MAX = Duration.ofMinutes(5);
 
     /// HashKV takes seconds on a large database.
-    private static final Duration HASH_PATIENCE = Duration.ofSeconds(60);
+    private static final Duration HASH_TIMEOUT = Duration.ofSeconds(60);
 
     private final ArchiverSetup setup;
     private final Spool spool;
     private final ArchiverProgress progress;
-    private final SpoolRecovery leftovers;
-    private final PendingBaseSnapshot lateBase;
+    private final SpoolRecovery recovery;
+    private final PendingBaseSnapshot pendingSnapshot;
     private final long begunNanos = System.nanoTime();
 
     /// The revision of the last base snapshot that this archiver took, or 0.
-    private long based;
+    private long lastBaseRevision;
 
     ResumePointResolver(ArchiverSetup setup, Spool spool, ArchiverProgress progress) {
         this.setup = setup;
         this.spool = spool;
         this.progress = progress;
-        this.leftovers = new SpoolRecovery(spool, setup.key().verifyingKey());
-        this.lateBase = new PendingBaseSnapshot(setup.spool());
+        this.recovery = new SpoolRecovery(spool, setup.key().verifyingKey());
+        this.pendingSnapshot = new PendingBaseSnapshot(setup.spool());
     }
 
     /// Returns the resume point for a newly started archiver.
     ChainStart resume() throws IOException, InterruptedException {
-        setup.backups().refuseOthers(setup.uid(), setup.key().verifyingKey());
+        setup.repository().requireOwner(setup.uid(), setup.key().verifyingKey());
         var lineage = lineage();
-        var patient = System.nanoTime() - begunNanos < UNREAD_MAX.toNanos();
-        var newest = setup.log().newest(lineage, patient);
-        var late = lateBase(lineage);
-        progress.lacksBase(late.stream().mapToLong(PendingBaseSnapshot.Due::start).findFirst());
+        var failIfUnreadable = System.nanoTime() - begunNanos < UNREAD_MAX.toNanos();
+        var newest = setup.log().newest(lineage, failIfUnreadable);
+        var pending = pendingSnapshot(lineage);
+        progress.pendingBase(
+                pending.stream().mapToLong(PendingBaseSnapshot.Due::start).findFirst());
         newest.ifPresent(entry -> progress.inStore(lineage, entry.last()));
         long inStore =
-                late.map(PendingBaseSnapshot.Due::kept)
+                pending.map(PendingBaseSnapshot.Due::kept)
                         .orElseGet(() -> newest.map(LogCatalog.Entry::last).orElse(0L));
         var key = setup.chains().of(lineage).key();
         if (newest.isEmpty()) {
             var elsewhere =
-                    leftovers.elsewhere(
+                    recovery.elsewhere(
                             lineage,
                             key,
-                            setup.backups().catalogue().revisions(lineage),
+                            setup.repository().catalog().revisions(lineage),
                             setup.clock().instant());
             if (elsewhere.isPresent()) {
                 record(elsewhere.get());
             }
         }
-        var spooled = leftovers.take(lineage, newest.map(LogCatalog.Entry::segment), key);
+        var spooled = recovery.take(lineage, newest.map(LogCatalog.Entry::segment), key);
         if (newest.isEmpty() && spooled.isEmpty()) {
             return restart(lineage, 0, "");
         }
@@ -106,7 +107,7 @@ final class ResumePointResolver {
         if (spooled.isPresent()) {
             return new ChainStart(
                     new LogPosition(lineage, last.last(), last.after()),
-                    leftovers.beforeLast(last),
+                    recovery.beforeLast(last),
                     inStore,
                     last.notBefore(),
                     false,
@@ -123,13 +124,13 @@ final class ResumePointResolver {
     }
 
     private LineageId lineage() throws IOException {
-        return setup.backups().lineages(setup.key().verifyingKey()).current(setup.lineage());
+        return setup.repository().lineages(setup.key().verifyingKey()).current(setup.lineage());
     }
 
     private Optional<ChainHash> beforeLast(LogCatalog.Entry entry) throws IOException {
         try {
             return Optional.of(
-                    setup.log().beforeLast(entry, spool.tail().resolveSibling("newest")));
+                    setup.log().beforeLast(entry, spool.activeFile().resolveSibling("newest")));
         } catch (SegmentException damaged) {
             // The signed footer still gives the chain position. Verification reports the
             // corruption.
@@ -153,7 +154,7 @@ final class ResumePointResolver {
                             last,
                             "the archive was too far behind to catch up: revision %d, cluster at %d"
                                     .formatted(last, clusterRevision));
-            case Hole(var expected, var found) ->
+            case Skipped(var expected, var found) ->
                     restart(
                             lineage(),
                             last,
@@ -176,13 +177,13 @@ final class ResumePointResolver {
     private LineageId openSuccessor(LineageId closed, long last)
             throws IOException, InterruptedException {
         var token =
-                setup.backups()
+                setup.repository()
                         .lineages(setup.key().verifyingKey())
-                        .card(closed)
+                        .manifest(closed)
                         .map(LineageManifest::token)
                         .orElse(closed.text());
         setup.gate().pass();
-        setup.backups()
+        setup.repository()
                 .openLineage(
                         new LineageManifest(
                                 Lineages.successor(closed),
@@ -190,7 +191,7 @@ final class ResumePointResolver {
                                 closed.clusterId(),
                                 Optional.of(
                                         new LineageOrigin(
-                                                setup.backups().cluster(),
+                                                setup.repository().cluster(),
                                                 closed,
                                                 Math.max(1, last))),
                                 setup.clock().instant()),
@@ -221,8 +222,8 @@ final class ResumePointResolver {
 
     private List<Backup> backups(LineageId lineage) throws IOException {
         var trusted = setup.key().verifyingKey();
-        return setup.backups().catalogue().backups().stream()
-                .filter(backup -> backup.lineage().equals(lineage) && backup.choosable(trusted))
+        return setup.repository().catalog().backups().stream()
+                .filter(backup -> backup.lineage().equals(lineage) && backup.selectable(trusted))
                 .toList();
     }
 
@@ -232,53 +233,53 @@ final class ResumePointResolver {
     /// @param last the last archived revision, or 0
     private ChainStart restart(LineageId lineage, long last, String reason)
             throws IOException, InterruptedException {
-        spool.addSetAside();
-        if (last > 0 && last == based) {
-            return ahead(lineage, last, reason);
+        spool.releaseWithheld();
+        if (last > 0 && last == lastBaseRevision) {
+            return startBeforeSnapshot(lineage, last, reason);
         }
         var newest = newest(lineage).filter(manifest -> manifest.revision() > last);
-        var astray = new HashSet<Endpoint>();
-        var standing = newest.isPresent() ? standing(newest.get(), astray) : Standing.UNKNOWN;
-        if (standing == Standing.SET_BACK) {
+        var diverged = new HashSet<Endpoint>();
+        var relation = newest.isPresent() ? relation(newest.get(), diverged) : Relation.UNKNOWN;
+        if (relation == Relation.ROLLED_BACK) {
             return restart(openSuccessor(lineage, newest.orElseThrow().revision()), 0, "");
         }
         var base =
-                standing == Standing.CONTINUED
+                relation == Relation.CONTINUED
                         ? Base.of(newest.orElseThrow())
                         : setup.bases().take("starting a new chain");
-        based = standing == Standing.CONTINUED ? 0 : base.revision();
+        lastBaseRevision = relation == Relation.CONTINUED ? 0 : base.revision();
         if (!base.lineage().equals(lineage)) {
             throw new IOException(
                     "the snapshot belongs to lineage %s, but the archive to %s"
                             .formatted(base.lineage(), lineage));
         }
         // A snapshot in between does not cover all missing revisions.
-        long archived = last > 0 ? last : leftovers.asideUpTo(lineage);
-        var late = lateBase(lineage);
-        long kept =
-                late.isPresent()
-                        ? late.get().kept()
+        long archived = last > 0 ? last : recovery.lastWithheldRevision(lineage);
+        var pending = pendingSnapshot(lineage);
+        long lastRestorable =
+                pending.isPresent()
+                        ? pending.get().kept()
                         : archived > 0 ? archived : newest.map(Manifest::revision).orElse(0L);
-        nameGap(lineage, kept, base, reason.isEmpty() ? NOT_ARCHIVED : reason);
-        lateBase.forget();
-        progress.lacksBase(OptionalLong.empty());
+        recordGap(lineage, lastRestorable, base, reason.isEmpty() ? NOT_ARCHIVED : reason);
+        pendingSnapshot.clear();
+        progress.pendingBase(OptionalLong.empty());
         return new ChainStart(
                 LogPosition.start(lineage, base.revision(), setup.chains().of(lineage).key()),
                 Optional.empty(),
                 base.revision(),
                 base.takenAt(),
                 true,
-                standing == Standing.CONTINUED ? astray : Set.of());
+                relation == Relation.CONTINUED ? diverged : Set.of());
     }
 
     /// Starts the chain immediately and takes its base snapshot in the background. This is needed
     /// when the cluster compacts past each snapshot before its upload finishes.
-    private ChainStart ahead(LineageId lineage, long last, String reason)
+    private ChainStart startBeforeSnapshot(LineageId lineage, long last, String reason)
             throws IOException, InterruptedException {
         var at = setup.clock().instant();
         long now = revision(lineage);
-        lateBase.needed(new PendingBaseSnapshot.Due(lineage, last, now, reason));
-        progress.lacksBase(OptionalLong.of(now));
+        pendingSnapshot.needed(new PendingBaseSnapshot.Due(lineage, last, now, reason));
+        progress.pendingBase(OptionalLong.of(now));
         return new ChainStart(
                 LogPosition.start(lineage, now, setup.chains().of(lineage).key()),
                 Optional.empty(),
@@ -288,14 +289,15 @@ final class ResumePointResolver {
                 Set.of());
     }
 
-    private Optional<PendingBaseSnapshot.Due> lateBase(LineageId lineage) throws IOException {
-        return lateBase.due().filter(due -> due.lineage().equals(lineage));
+    private Optional<PendingBaseSnapshot.Due> pendingSnapshot(LineageId lineage)
+            throws IOException {
+        return pendingSnapshot.due().filter(due -> due.lineage().equals(lineage));
     }
 
     private long revision(LineageId lineage) throws IOException, InterruptedException {
         for (var endpoint : setup.sources().inOrder()) {
             try {
-                var store = setup.changes().revision(endpoint, setup.settings().patience());
+                var store = setup.watchClient().revision(endpoint, setup.settings().timeout());
                 setup.requireSameCluster(store.clusterId(), lineage);
                 return store.revision();
             } catch (EtcdException unanswered) {
@@ -307,11 +309,11 @@ final class ResumePointResolver {
 
     /// Takes the pending base snapshot, if any. Call it periodically, from a thread other than the
     /// watch thread.
-    void takeLateBase() throws IOException, InterruptedException {
-        var due = lateBase.due();
+    void takePendingSnapshot() throws IOException, InterruptedException {
+        var due = pendingSnapshot.due();
         if (due.isPresent()) {
             try {
-                takeLateBase(due.get());
+                takePendingSnapshot(due.get());
             } catch (IOException | OperatorException failed) {
                 progress.baseFailed(
                         due.get().start(),
@@ -321,7 +323,7 @@ final class ResumePointResolver {
         }
     }
 
-    private void takeLateBase(PendingBaseSnapshot.Due chain)
+    private void takePendingSnapshot(PendingBaseSnapshot.Due chain)
             throws IOException, InterruptedException {
         if (lineage().equals(chain.lineage())) {
             // A scheduled snapshot may have been taken in the meantime.
@@ -330,19 +332,19 @@ final class ResumePointResolver {
                     taken.isPresent()
                             ? Base.of(taken.get())
                             : setup.bases().take("the chain started without a snapshot");
-            nameGap(chain.lineage(), chain.kept(), base, chain.reason());
-            progress.based(chain.lineage(), chain.start());
+            recordGap(chain.lineage(), chain.kept(), base, chain.reason());
+            progress.baseStored(chain.lineage(), chain.start());
         }
-        lateBase.taken(chain);
+        pendingSnapshot.taken(chain);
     }
 
-    private void nameGap(LineageId lineage, long kept, Base base, String reason)
+    private void recordGap(LineageId lineage, long lastRestorable, Base base, String reason)
             throws IOException, InterruptedException {
-        if (kept > 0 && base.compactRevision() - 1 > kept) {
+        if (lastRestorable > 0 && base.compactRevision() - 1 > lastRestorable) {
             var gap =
                     new Gap(
                             lineage,
-                            kept + 1,
+                            lastRestorable + 1,
                             base.compactRevision() - 1,
                             reason,
                             setup.clock().instant());
@@ -357,74 +359,74 @@ final class ResumePointResolver {
     }
 
     /// The relation between the cluster's history and a snapshot.
-    private enum Standing {
+    private enum Relation {
         /// The cluster continues the snapshot's history and still has all later revisions.
         CONTINUED,
         /// The cluster has a different history.
-        SET_BACK,
+        ROLLED_BACK,
         /// The later revisions may be unavailable or may belong to a different history.
         UNKNOWN
     }
 
-    /// @param astray receives the members whose history differs from the snapshot
-    private Standing standing(Manifest base, Set<Endpoint> astray)
+    /// @param diverged receives the members whose history differs from the snapshot
+    private Relation relation(Manifest base, Set<Endpoint> diverged)
             throws IOException, InterruptedException {
-        var patience = setup.settings().patience();
+        var timeout = setup.settings().timeout();
         var members = setup.sources().inOrder();
         var contradicted = false;
-        var vouchedByItsSource = false;
+        var confirmedOnlyBySource = false;
         for (var endpoint : members) {
             try {
-                var store = setup.changes().revision(endpoint, patience);
+                var store = setup.watchClient().revision(endpoint, timeout);
                 setup.requireSameCluster(store.clusterId(), base.lineage());
                 long now = store.revision();
                 if (now >= base.revision()) {
                     if (now - base.revision() > setup.settings().catchUpRevisionsMax()
-                            || !setup.changes().readable(endpoint, base.revision(), patience)) {
-                        return Standing.UNKNOWN;
+                            || !setup.watchClient().readable(endpoint, base.revision(), timeout)) {
+                        return Relation.UNKNOWN;
                     }
-                    var sample = setup.etcd().hash(endpoint, base.revision(), HASH_PATIENCE);
-                    var standing = compare(base, sample);
+                    var sample = setup.etcd().hash(endpoint, base.revision(), HASH_TIMEOUT);
+                    var relation = compare(base, sample);
                     if (contradicted
-                            && standing == Standing.CONTINUED
+                            && relation == Relation.CONTINUED
                             && sample.member().equals(base.source().member())) {
                         // If another member disagrees, the source member cannot confirm its own
                         // snapshot.
-                        vouchedByItsSource = true;
+                        confirmedOnlyBySource = true;
                         continue;
                     }
-                    if (standing != Standing.SET_BACK) {
-                        return standing;
+                    if (relation != Relation.ROLLED_BACK) {
+                        return relation;
                     }
                     contradicted = true;
                 }
-                astray.add(endpoint);
-                if (astray.size() == Math.min(Archiver.WITNESSES, members.size())) {
-                    return Standing.SET_BACK;
+                diverged.add(endpoint);
+                if (diverged.size() == Math.min(Archiver.ROLLBACK_CONFIRMATIONS, members.size())) {
+                    return Relation.ROLLED_BACK;
                 }
             } catch (EtcdException unanswered) {
                 // Try the next member.
                 progress.problem(String.valueOf(unanswered.getMessage()));
             }
         }
-        if (!astray.isEmpty() && !vouchedByItsSource) {
+        if (!diverged.isEmpty() && !confirmedOnlyBySource) {
             throw new IOException(
                     "the history of one member differs from snapshot %s, and no other member is reachable"
                             .formatted(base.id()));
         }
-        return Standing.UNKNOWN;
+        return Relation.UNKNOWN;
     }
 
     /// Compares hashes, because a rolled-back cluster may have passed the snapshot's revision
     /// again. Hashes are comparable only with equal compact revisions, and at the compact revision
     /// itself some members report a different hash (etcd 3.5.5).
-    private static Standing compare(Manifest base, MemberHash sample) {
+    private static Relation compare(Manifest base, MemberHash sample) {
         long compacted = Math.max(0, base.compactRevision());
         if (Math.max(0, sample.compactRevision()) != compacted || compacted == base.revision()) {
-            return Standing.UNKNOWN;
+            return Relation.UNKNOWN;
         }
         return Integer.toUnsignedLong(sample.hash()) == base.hashKv()
-                ? Standing.CONTINUED
-                : Standing.SET_BACK;
+                ? Relation.CONTINUED
+                : Relation.ROLLED_BACK;
     }
 }

@@ -7,22 +7,22 @@ import java.util.Optional;
 /// Records the cluster revision over time from linearizable reads. Any revision above a read's
 /// result was committed after that read started.
 final class RevisionTimestamps {
-    private static final int LOOKS_MAX = 100_000;
+    private static final int OBSERVATIONS_MAX = 100_000;
 
-    private final ArrayDeque<Look> looks = new ArrayDeque<>();
+    private final ArrayDeque<Observation> observations = new ArrayDeque<>();
 
     /// @param at when the read started
-    record Look(Instant at, long revision) {}
+    record Observation(Instant at, long revision) {}
 
-    synchronized void add(Look look) {
-        var last = looks.peekLast();
-        if (last != null && last.revision() >= look.revision()) {
+    synchronized void add(Observation observation) {
+        var last = observations.peekLast();
+        if (last != null && last.revision() >= observation.revision()) {
             // For the same revision, the later read gives the tighter bound.
-            looks.removeLast();
+            observations.removeLast();
         }
-        looks.addLast(look);
-        if (looks.size() > LOOKS_MAX) {
-            looks.removeFirst();
+        observations.addLast(observation);
+        if (observations.size() > OBSERVATIONS_MAX) {
+            observations.removeFirst();
         }
     }
 
@@ -31,16 +31,16 @@ final class RevisionTimestamps {
     ///
     /// @return empty if no read returned a lower revision
     synchronized Optional<Instant> before(long revision) {
-        Optional<Look> latest = Optional.empty();
-        while (!looks.isEmpty() && looks.getFirst().revision() < revision) {
-            latest = Optional.of(looks.removeFirst());
+        Optional<Observation> latest = Optional.empty();
+        while (!observations.isEmpty() && observations.getFirst().revision() < revision) {
+            latest = Optional.of(observations.removeFirst());
         }
-        latest.ifPresent(looks::addFirst);
-        return latest.map(Look::at);
+        latest.ifPresent(observations::addFirst);
+        return latest.map(Observation::at);
     }
 
     /// Discards all entries, for use when the lineage changes.
     synchronized void clear() {
-        looks.clear();
+        observations.clear();
     }
 }

@@ -17,8 +17,8 @@ import java.util.concurrent.locks.LockSupport;
 final class SegmentUploader {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentUploader.class);
     private static final Duration POLL = Duration.ofSeconds(1);
-    private static final Duration BACKOFF_LEAST = Duration.ofMillis(500);
-    private static final Duration BACKOFF_MOST = Duration.ofSeconds(15);
+    private static final Duration BACKOFF_MIN = Duration.ofMillis(500);
+    private static final Duration BACKOFF_MAX = Duration.ofSeconds(15);
 
     private final Spool spool;
     private final ChangeLog log;
@@ -34,13 +34,13 @@ final class SegmentUploader {
 
     /// Runs until interrupted.
     void run() throws InterruptedException {
-        var backoff = BACKOFF_LEAST;
+        var backoff = BACKOFF_MIN;
         while (true) {
             if (next(POLL)) {
-                backoff = BACKOFF_LEAST;
+                backoff = BACKOFF_MIN;
             } else {
                 pause(backoff);
-                backoff = min(backoff.multipliedBy(2), BACKOFF_MOST);
+                backoff = min(backoff.multipliedBy(2), BACKOFF_MAX);
             }
         }
     }
@@ -57,13 +57,13 @@ final class SegmentUploader {
         try {
             store(next);
             return true;
-        } catch (OperatorException | IOException away) {
+        } catch (OperatorException | IOException failure) {
             LOG.atDebug()
                     .addKeyValue("segment", next.name())
-                    .setCause(away)
+                    .setCause(failure)
                     .log("segment upload failed");
-            progress.refused(String.valueOf(away.getMessage()));
-            if (away instanceof OperatorException refused
+            progress.uploadFailed(String.valueOf(failure.getMessage()));
+            if (failure instanceof OperatorException refused
                     && refused.code() == ErrorCode.SPOOL_DAMAGED) {
                 // Stop the archiver. The next run resumes from the intact segments.
                 progress.fail(refused);

@@ -37,7 +37,7 @@ final class Spool {
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     private final ArrayDeque<LocalSegment> waiting = new ArrayDeque<>();
-    private final List<LocalSegment> aside = new ArrayList<>();
+    private final List<LocalSegment> withheld = new ArrayList<>();
     private final Map<LocalSegment, List<LocalSegment>> parts = new HashMap<>();
     private long bytes;
 
@@ -52,7 +52,7 @@ final class Spool {
         return DurableFiles.directory(directory.resolve(lineage.text()));
     }
 
-    Path tail() throws IOException {
+    Path activeFile() throws IOException {
         return DurableFiles.directory(directory).resolve("tail");
     }
 
@@ -86,7 +86,7 @@ final class Spool {
             return Optional.empty();
         }
         try {
-            return SegmentFile.sealed(
+            return SegmentFile.openSpooled(
                     file, new LineageId(lineage.getFileName().toString()), trusted);
         } catch (SegmentException unusable) {
             LOG.atWarn().addKeyValue("file", file).log("spooled segment {}", unusable.getMessage());
@@ -107,31 +107,31 @@ final class Spool {
 
     /// Withholds a segment whose predecessor is lost. Uploading it now would hide the missing
     /// revisions from the next run. It is deleted once the archive has passed it.
-    void setAside(LocalSegment sealed) {
+    void withhold(LocalSegment segment) {
         lock.lock();
         try {
-            aside.add(sealed);
+            withheld.add(segment);
         } finally {
             lock.unlock();
         }
     }
 
     /// Queues the withheld segments, for use when their revisions cannot be fetched again.
-    void addSetAside() {
+    void releaseWithheld() {
         lock.lock();
         try {
-            aside.forEach(this::add);
-            aside.clear();
+            withheld.forEach(this::add);
+            withheld.clear();
         } finally {
             lock.unlock();
         }
     }
 
-    void add(LocalSegment sealed) {
+    void add(LocalSegment segment) {
         lock.lock();
         try {
-            waiting.add(sealed);
-            bytes += sealed.bytes();
+            waiting.add(segment);
+            bytes += segment.bytes();
             changed.signalAll();
         } finally {
             lock.unlock();
@@ -190,7 +190,8 @@ final class Spool {
     /// otherwise 0.
     long storedElsewhere(LineageId lineage) throws IOException {
         return ArchiveWatermark.read(directory)
-                .filter(mark -> mark.lineage().equals(lineage.text()) && !mark.isOf(store))
+                .filter(watermark ->
+                        watermark.lineage().equals(lineage.text()) && !watermark.isOf(store))
                 .map(ArchiveWatermark::revision)
                 .orElse(0L);
     }
@@ -200,10 +201,10 @@ final class Spool {
         lock.lock();
         try {
             drop(published);
-            for (var old : List.copyOf(aside)) {
+            for (var old : List.copyOf(withheld)) {
                 if (old.lineage().equals(published.lineage()) && old.last() <= published.last()) {
                     Files.deleteIfExists(old.file());
-                    aside.remove(old);
+                    withheld.remove(old);
                 }
             }
         } finally {
@@ -211,25 +212,25 @@ final class Spool {
         }
     }
 
-    private void drop(LocalSegment sealed) throws IOException {
-        Files.deleteIfExists(sealed.file());
-        if (waiting.remove(sealed)) {
-            bytes -= sealed.bytes();
+    private void drop(LocalSegment segment) throws IOException {
+        Files.deleteIfExists(segment.file());
+        if (waiting.remove(segment)) {
+            bytes -= segment.bytes();
         }
         changed.signalAll();
     }
 
-    /// Waits until the spool holds at most `most` bytes.
+    /// Waits until the spool holds at most `maxBytes` bytes.
     ///
     /// @return false on timeout
-    boolean awaitBelow(long most, Duration wait) throws InterruptedException {
+    boolean awaitBelow(long maxBytes, Duration wait) throws InterruptedException {
         long left = wait.toNanos();
         lock.lockInterruptibly();
         try {
-            while (bytes > most && left > 0) {
+            while (bytes > maxBytes && left > 0) {
                 left = changed.awaitNanos(left);
             }
-            return bytes <= most;
+            return bytes <= maxBytes;
         } finally {
             lock.unlock();
         }

@@ -19,11 +19,11 @@ import java.time.Instant;
 /// member, because the cluster may be lost and these segments hold its last known changes.
 public final class SpoolBacklog {
     private final Spool spool;
-    private final SegmentUploader publication;
+    private final SegmentUploader uploader;
 
-    private SpoolBacklog(Spool spool, SegmentUploader publication) {
+    private SpoolBacklog(Spool spool, SegmentUploader uploader) {
         this.spool = spool;
-        this.publication = publication;
+        this.uploader = uploader;
     }
 
     /// Scans the spool. Must not be called while an archiver runs for the cluster.
@@ -38,28 +38,27 @@ public final class SpoolBacklog {
         var signer = cluster.pki().signer();
         var trusted = signer.verifyingKey();
         var backups = BackupRepository.open(store, cluster.name());
-        backups.refuseOthers(cluster.record().uid(), trusted);
+        backups.requireOwner(cluster.record().uid(), trusted);
         var log = ChangeLog.open(store, cluster.name(), trusted);
         var spool = new Spool(SpoolState.directory(cluster.state()), address.identity());
         var left = spool.leftovers(trusted);
         if (!left.isEmpty()) {
             var lineage = backups.lineages(trusted).current(left.getFirst().lineage());
             var newest = log.newest(lineage).map(LogCatalog.Entry::segment);
-            var leftovers = new SpoolRecovery(spool, trusted);
+            var recovery = new SpoolRecovery(spool, trusted);
             var key = ChainKeys.of(cluster).of(lineage).key();
             if (newest.isEmpty()) {
                 var elsewhere =
-                        leftovers.elsewhere(
-                                lineage, key, backups.catalogue().revisions(lineage), now);
+                        recovery.elsewhere(lineage, key, backups.catalog().revisions(lineage), now);
                 if (elsewhere.isPresent()) {
                     gate.pass();
                     log.record(elsewhere.get(), signer);
                 }
             }
-            leftovers.take(lineage, newest, key);
+            recovery.take(lineage, newest, key);
         }
         if (cluster.record().state() == State.DESTROYED) {
-            spool.addSetAside();
+            spool.releaseWithheld();
         }
         return new SpoolBacklog(
                 spool, new SegmentUploader(spool, log, gate, new ArchiverProgress(spool)));
@@ -71,7 +70,7 @@ public final class SpoolBacklog {
     public boolean next() throws IOException, InterruptedException {
         var next = spool.first(Duration.ZERO);
         if (next.isPresent()) {
-            publication.store(next.get());
+            uploader.store(next.get());
         }
         return next.isPresent();
     }

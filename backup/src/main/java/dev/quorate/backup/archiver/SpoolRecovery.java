@@ -22,7 +22,7 @@ import java.util.Set;
 final class SpoolRecovery {
     private final Spool spool;
     private final VerifyingKey trusted;
-    private final List<LocalSegment> aside = new ArrayList<>();
+    private final List<LocalSegment> withheld = new ArrayList<>();
     private Optional<Segment> last = Optional.empty();
     private Optional<Ending> ending = Optional.empty();
     private boolean taken;
@@ -49,24 +49,24 @@ final class SpoolRecovery {
                     changed.add(left.removeLast());
                 }
             }
-            for (var sealed : left) {
-                if (!sealed.lineage().equals(lineage) || sealed.last() <= inStore) {
+            for (var local : left) {
+                if (!local.lineage().equals(lineage) || local.last() <= inStore) {
                     // Another manager may have advanced the store without having these revisions.
-                    spool.add(sealed);
-                } else if (startsChain(sealed, key)) {
+                    spool.add(local);
+                } else if (startsChain(local, key)) {
                     // The revisions before a new chain are a recorded gap and are not fetched
                     // again.
-                    spool.addSetAside();
-                    add(sealed);
-                } else if (follows(sealed)) {
-                    add(sealed);
+                    spool.releaseWithheld();
+                    add(local);
+                } else if (follows(local)) {
+                    add(local);
                 } else {
-                    spool.setAside(sealed);
-                    aside.add(sealed);
+                    spool.withhold(local);
+                    withheld.add(local);
                 }
             }
             // Keep corrupt segments for their intact part until the changes are fetched again.
-            changed.forEach(spool::setAside);
+            changed.forEach(spool::withhold);
             taken = true;
         }
         return last.filter(
@@ -78,25 +78,25 @@ final class SpoolRecovery {
     Optional<ChainHash> beforeLast(Segment taken) {
         return ending.filter(known -> known.segment().equals(taken))
                 .map(Ending::beforeLast)
-                .or(() -> taken.seal().map(EncryptionHeader::beforeLast));
+                .or(() -> taken.encryption().map(EncryptionHeader::beforeLast));
     }
 
     private record Ending(Segment segment, ChainHash beforeLast) {}
 
     /// @return empty if the changes were corrupted on disk before the segment was finalized
-    private Optional<Ending> read(LocalSegment sealed) throws IOException {
+    private Optional<Ending> read(LocalSegment local) throws IOException {
         try {
-            var file = SegmentFile.open(sealed.file(), sealed.lineage(), sealed.name(), trusted);
-            return Optional.of(new Ending(sealed.segment(), file.beforeLast()));
+            var file = SegmentFile.open(local.file(), local.lineage(), local.name(), trusted);
+            return Optional.of(new Ending(local.segment(), file.beforeLast()));
         } catch (SegmentException damaged) {
             return Optional.empty();
         }
     }
 
     /// Returns the last revision of the withheld segments, or 0 if there are none.
-    long asideUpTo(LineageId lineage) {
-        return aside.stream()
-                .filter(sealed -> sealed.lineage().equals(lineage))
+    long lastWithheldRevision(LineageId lineage) {
+        return withheld.stream()
+                .filter(local -> local.lineage().equals(lineage))
                 .mapToLong(LocalSegment::last)
                 .max()
                 .orElse(0);
@@ -112,17 +112,15 @@ final class SpoolRecovery {
             throws IOException {
         long stored = spool.storedElsewhere(lineage);
         return spool.leftovers(trusted).stream()
-                .filter(sealed -> sealed.lineage().equals(lineage))
+                .filter(local -> local.lineage().equals(lineage))
                 .findFirst()
-                .filter(sealed -> {
-                    long before = sealed.first() - 1;
-                    return startsChain(sealed, key)
-                            ? !snapshots.contains(before)
-                            : before <= stored;
+                .filter(local -> {
+                    long before = local.first() - 1;
+                    return startsChain(local, key) ? !snapshots.contains(before) : before <= stored;
                 })
-                .map(sealed -> sealed.first() - 1)
+                .map(local -> local.first() - 1)
                 .filter(before -> before > 0)
-                .map(before -> new Gap(lineage, before, before, Gap.ELSEWHERE, now));
+                .map(before -> new Gap(lineage, before, before, Gap.PREVIOUS_STORE, now));
     }
 
     private void add(LocalSegment next) {

@@ -2,13 +2,13 @@ package dev.quorate.backup.archiver;
 
 import dev.quorate.Text;
 import dev.quorate.backup.archiver.WatchOutcome.Compacted;
-import dev.quorate.backup.archiver.WatchOutcome.Hole;
 import dev.quorate.backup.archiver.WatchOutcome.Lost;
 import dev.quorate.backup.archiver.WatchOutcome.RolledBack;
+import dev.quorate.backup.archiver.WatchOutcome.Skipped;
 import dev.quorate.backup.archiver.WatchOutcome.SpoolFull;
 import dev.quorate.backup.archiver.WatchOutcome.Stopped;
 import dev.quorate.backup.log.segment.ActiveSegment;
-import dev.quorate.backup.log.segment.ActiveSegment.Surroundings;
+import dev.quorate.backup.log.segment.ActiveSegment.FooterData;
 import dev.quorate.backup.log.segment.LocalSegment;
 import dev.quorate.backup.log.segment.RevisionCheck;
 import dev.quorate.backup.repository.SnapshotUploader.Gate;
@@ -35,18 +35,18 @@ final class WatchConsumer {
     /// The initial timeout for a silent watch while the cluster advances. The watch may be dead, or
     /// etcd may still be reading its history, which is slow on a busy machine and restarts with
     /// each new watch. The timeout therefore doubles until a message arrives.
-    private static final Duration SILENCE_LEAST = Duration.ofSeconds(60);
+    private static final Duration SILENCE_MIN = Duration.ofSeconds(60);
 
-    private static final Duration SILENCE_MOST = Duration.ofMinutes(16);
+    private static final Duration SILENCE_LIMIT = Duration.ofMinutes(16);
 
     private static final Duration LEASE_WAIT = Duration.ofSeconds(1);
 
     /// The size at which segments are merged early, or left unmerged if there are only a few.
     private static final long MERGED_BYTES_MAX = 64L << 20;
 
-    private static final int MERGED_LEAST = 8;
+    private static final int MERGE_PARTS_MIN = 8;
 
-    private final ActiveSegment tail;
+    private final ActiveSegment active;
     private final Spool spool;
     private final Gate gate;
     private final ArchiveSettings settings;
@@ -63,12 +63,12 @@ final class WatchConsumer {
     private int openEvents;
     private long oldestNanos;
     private long heardNanos;
-    private Duration silenceMax = SILENCE_LEAST;
+    private Duration silenceMax = SILENCE_MIN;
 
     /// @param gate called before any deletion
     /// @param earliest a lower bound for the commit time of all later changes
     WatchConsumer(
-            ActiveSegment tail,
+            ActiveSegment active,
             Spool spool,
             Gate gate,
             ArchiveSettings settings,
@@ -78,7 +78,7 @@ final class WatchConsumer {
             InstantSource clock,
             BooleanSupplier stopping,
             Instant earliest) {
-        this.tail = tail;
+        this.active = active;
         this.spool = spool;
         this.gate = gate;
         this.settings = settings;
@@ -110,7 +110,7 @@ final class WatchConsumer {
         } catch (EtcdException lost) {
             return new Lost(String.valueOf(lost.getMessage()));
         } finally {
-            tail.abandon();
+            active.abandon();
         }
     }
 
@@ -127,10 +127,10 @@ final class WatchConsumer {
         var message = stream.next(TICK);
         var ended = message.isPresent() ? take(message.get()) : silence();
         if (ended.isEmpty()) {
-            sealWhenOld();
+            flushIfDue();
             // Pause only if the spool is not empty, or a revision larger than the limit would be
             // fetched forever.
-            if (spool.bytes() > 0 && spool.bytes() + tail.bytes() > settings.spoolBytesMax()) {
+            if (spool.bytes() > 0 && spool.bytes() + active.bytes() > settings.spoolBytesMax()) {
                 return Optional.of(new SpoolFull());
             }
         }
@@ -141,30 +141,30 @@ final class WatchConsumer {
     /// neither events nor a new revision.
     private Optional<WatchOutcome> silence() {
         long now = System.nanoTime();
-        var goesOn = progress.clusterRevision() > tail.revision();
-        var answers = now - progress.lookedNanos() <= silenceMax.toNanos();
-        if (now - heardNanos <= silenceMax.toNanos() || (!goesOn && answers)) {
+        var advancing = progress.clusterRevision() > active.revision();
+        var answers = now - progress.polledNanos() <= silenceMax.toNanos();
+        if (now - heardNanos <= silenceMax.toNanos() || (!advancing && answers)) {
             return Optional.empty();
         }
         var waited = silenceMax;
-        silenceMax = SegmentUploader.min(silenceMax.multipliedBy(2), SILENCE_MOST);
+        silenceMax = SegmentUploader.min(silenceMax.multipliedBy(2), SILENCE_LIMIT);
         return Optional.of(
                 new Lost(
                         "the watch has been silent for %s, and %s"
                                 .formatted(
                                         Text.duration(waited),
-                                        goesOn
+                                        advancing
                                                 ? "the cluster revision is advancing"
                                                 : "the member is not responding")));
     }
 
     private Optional<WatchOutcome> take(Message message) throws IOException, InterruptedException {
         heardNanos = System.nanoTime();
-        silenceMax = SILENCE_LEAST;
+        silenceMax = SILENCE_MIN;
         return switch (message) {
             case Message.Changed(var changes, var fragment) -> take(changes, fragment);
             case Message.Progress _ -> Optional.empty();
-            case Message.Cancelled(var compactRevision, var reason) ->
+            case Message.Canceled(var compactRevision, var reason) ->
                     Optional.of(
                             compactRevision > 0
                                     ? new Compacted(compactRevision)
@@ -176,22 +176,22 @@ final class WatchConsumer {
             throws IOException, InterruptedException {
         var now = clock.instant();
         for (var change : changes) {
-            if (change.revision() <= tail.revision()) {
+            if (change.revision() <= active.revision()) {
                 compare(change);
                 continue;
             }
             if (!sameAsArchived()) {
-                return Optional.of(another());
+                return Optional.of(historyMismatch());
             }
-            if (tail.openRevision() != change.revision()) {
+            if (active.openRevision() != change.revision()) {
                 endRevision(now);
-                if (change.revision() != tail.revision() + 1) {
-                    return Optional.of(new Hole(tail.revision() + 1, change.revision()));
+                if (change.revision() != active.revision() + 1) {
+                    return Optional.of(new Skipped(active.revision() + 1, change.revision()));
                 }
-                tail.begin(change.revision());
+                active.begin(change.revision());
             }
-            tail.event(change.deletion(), change.keyValue());
-            leases.saw(change.lease());
+            active.event(change.deletion(), change.keyValue());
+            leases.observe(change.lease());
             openEvents++;
         }
         // A revision can continue in the next fragment. All revisions are complete after the last
@@ -199,7 +199,7 @@ final class WatchConsumer {
         if (!fragment) {
             endRevision(now);
             if (!sameAsArchived()) {
-                return Optional.of(another());
+                return Optional.of(historyMismatch());
             }
         }
         return Optional.empty();
@@ -208,7 +208,7 @@ final class WatchConsumer {
     /// Handles an event that is already archived: compares it if it belongs to the last revision,
     /// otherwise ignores it.
     private void compare(Change change) {
-        if (check.isPresent() && change.revision() == tail.revision()) {
+        if (check.isPresent() && change.revision() == active.revision()) {
             check.get().event(change.deletion(), change.keyValue());
             checkHasEvents = true;
         }
@@ -220,60 +220,61 @@ final class WatchConsumer {
         return asked.isEmpty() || !checkHasEvents || asked.get().same();
     }
 
-    private RolledBack another() {
+    private RolledBack historyMismatch() {
         return new RolledBack(
-                "revision %d in the cluster differs from the archive".formatted(tail.revision()));
+                "revision %d in the cluster differs from the archive".formatted(active.revision()));
     }
 
     private void endRevision(Instant now) throws IOException, InterruptedException {
-        if (tail.openRevision() == 0) {
+        if (active.openRevision() == 0) {
             return;
         }
-        if (tail.empty()) {
+        if (active.empty()) {
             oldestNanos = System.nanoTime();
         }
-        earliest = progress.changeTimes.before(tail.openRevision()).orElse(earliest);
-        tail.end(earliest.isAfter(now) ? now : earliest, now);
-        progress.received(tail.revision(), openEvents);
+        earliest = progress.changeTimes.before(active.openRevision()).orElse(earliest);
+        active.end(earliest.isAfter(now) ? now : earliest, now);
+        progress.received(active.revision(), openEvents);
         openEvents = 0;
-        if (tail.bytes() >= settings.flushBytes()) {
-            seal();
+        if (active.bytes() >= settings.flushBytes()) {
+            flush();
         }
     }
 
     /// Finalizes the segment if the flush interval has passed. Call it while disconnected too,
     /// because the last changes before a cluster is lost matter most.
-    void sealWhenOld() throws IOException, InterruptedException {
-        if (!tail.empty()
-                && tail.openRevision() == 0
+    void flushIfDue() throws IOException, InterruptedException {
+        if (!active.empty()
+                && active.openRevision() == 0
                 && System.nanoTime() - oldestNanos >= settings.flushEvery().toNanos()) {
-            seal();
+            flush();
         }
     }
 
     /// Finalizes the active segment unless it is empty.
-    void seal() throws IOException, InterruptedException {
-        if (tail.empty()) {
+    void flush() throws IOException, InterruptedException {
+        if (active.empty()) {
             return;
         }
-        leases.take(LEASE_WAIT).forEach(tail::lease);
-        var around = new Surroundings(progress.auth(), progress.takeMarks(tail.revision()));
-        var sealed = tail.seal(spool.of(tail.position().lineage()), around, key);
-        spool.add(sealed);
-        unmerged.add(sealed);
-        if (unmerged.size() >= settings.mergeSegments() || tail.sealedBytes() >= MERGED_BYTES_MAX) {
+        leases.take(LEASE_WAIT).forEach(active::lease);
+        var footerData = new FooterData(progress.auth(), progress.takeSamples(active.revision()));
+        var finished = active.finish(spool.of(active.position().lineage()), footerData, key);
+        spool.add(finished);
+        unmerged.add(finished);
+        if (unmerged.size() >= settings.mergeSegments()
+                || active.finishedBytes() >= MERGED_BYTES_MAX) {
             merge();
         }
     }
 
     private void merge() throws IOException {
-        if (unmerged.size() >= Math.min(MERGED_LEAST, settings.mergeSegments())) {
-            var merged = tail.merge(spool.of(tail.position().lineage()), key);
+        if (unmerged.size() >= Math.min(MERGE_PARTS_MIN, settings.mergeSegments())) {
+            var merged = active.merge(spool.of(active.position().lineage()), key);
             spool.addMerged(merged, List.copyOf(unmerged));
             gate.pass();
             spool.dropParts();
         } else {
-            tail.forgetSealed();
+            active.discardFinished();
         }
         unmerged.clear();
     }

@@ -15,7 +15,7 @@ sealed interface WatchOutcome {
     record TooFarBehind(long clusterRevision) implements WatchOutcome {}
 
     /// The watch skipped revisions.
-    record Hole(long expected, long found) implements WatchOutcome {}
+    record Skipped(long expected, long found) implements WatchOutcome {}
 
     /// The cluster's history differs from the archive.
     record RolledBack(String how) implements WatchOutcome {}

@@ -21,17 +21,17 @@ import java.util.Set;
 public final class DataLossHeuristics {
     /// After this long, a lower key count is accepted as normal, because a real loss would have
     /// been noticed.
-    private static final Duration DOUBTED = Duration.ofDays(7);
+    private static final Duration SUSPICION_PERIOD = Duration.ofDays(7);
 
     private DataLossHeuristics() {}
 
     /// The statistics of a snapshot file.
-    public record Figures(Instant takenAt, long revision, long keys) {
-        static Figures of(Manifest manifest) {
-            return new Figures(manifest.takenAt(), manifest.revision(), manifest.keys());
+    public record SnapshotStats(Instant takenAt, long revision, long keys) {
+        static SnapshotStats of(Manifest manifest) {
+            return new SnapshotStats(manifest.takenAt(), manifest.revision(), manifest.keys());
         }
 
-        private boolean lostHalfOf(Figures before) {
+        private boolean lostHalfOf(SnapshotStats before) {
             return keys < before.keys / 2;
         }
     }
@@ -40,7 +40,7 @@ public final class DataLossHeuristics {
     /// @param archived the last revision of the lineage archived before the snapshot started, or 0
     /// @param trusted the key that must have signed an earlier backup
     static List<String> of(
-            Figures taken,
+            SnapshotStats taken,
             Collection<Backup> earlier,
             long archived,
             VerifyingKey trusted,
@@ -53,13 +53,13 @@ public final class DataLossHeuristics {
         }
         newest(earlier, trusted)
                 .ifPresent(before -> {
-                    var then = Figures.of(before);
+                    var then = SnapshotStats.of(before);
                     if (taken.revision() < then.revision()) {
                         suspicions.add(
                                 "the revision dropped from %d (backup %s) to %d"
                                         .formatted(then.revision(), before.id(), taken.revision()));
                     }
-                    if (taken.lostHalfOf(then) && !lasting(taken, then, earlier, trusted)) {
+                    if (taken.lostHalfOf(then) && !persistent(taken, then, earlier, trusted)) {
                         suspicions.add(
                                 "the key count dropped by more than half: %d now, %d in backup %s"
                                         .formatted(taken.keys(), then.keys(), before.id()));
@@ -85,19 +85,23 @@ public final class DataLossHeuristics {
 
     private static Optional<Manifest> newest(Collection<Backup> earlier, VerifyingKey trusted) {
         return earlier.stream()
-                .filter(backup -> backup.choosable(trusted))
+                .filter(backup -> backup.selectable(trusted))
                 .max(Comparator.comparing(Backup::id))
                 .map(Backup::manifest);
     }
 
-    /// Returns whether a snapshot older than [#DOUBTED] already showed the same drop.
-    private static boolean lasting(
-            Figures taken, Figures then, Collection<Backup> earlier, VerifyingKey trusted) {
+    /// Returns whether a snapshot older than [#SUSPICION_PERIOD] already showed the same drop.
+    private static boolean persistent(
+            SnapshotStats taken,
+            SnapshotStats then,
+            Collection<Backup> earlier,
+            VerifyingKey trusted) {
         return earlier.stream()
-                .filter(backup -> backup.signing().by(trusted))
-                .map(backup -> Figures.of(backup.manifest()))
+                .filter(backup -> backup.signatureStatus().isSignedBy(trusted))
+                .map(backup -> SnapshotStats.of(backup.manifest()))
                 .filter(between -> between.takenAt().isAfter(then.takenAt()))
                 .filter(between -> between.lostHalfOf(then))
-                .anyMatch(between -> !between.takenAt().isAfter(taken.takenAt().minus(DOUBTED)));
+                .anyMatch(between ->
+                        !between.takenAt().isAfter(taken.takenAt().minus(SUSPICION_PERIOD)));
     }
 }

@@ -1,7 +1,7 @@
 package dev.quorate.backup.capture;
 
 import dev.quorate.OperatorException;
-import dev.quorate.backup.capture.SnapshotCheck.Known;
+import dev.quorate.backup.capture.SnapshotCheck.PriorState;
 import dev.quorate.backup.capture.SnapshotDownload.Downloaded;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
@@ -18,8 +18,8 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.SnapshotUploader.Context;
 import dev.quorate.backup.repository.SnapshotUploader.Draft;
-import dev.quorate.backup.repository.SnapshotUploader.Surroundings;
 import dev.quorate.backup.status.ArchiveEnd;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.ChainKeys;
@@ -55,19 +55,19 @@ public final class SnapshotBackup {
     private static final Duration OBSERVE_DEADLINE = Duration.ofSeconds(10);
 
     private final Cluster cluster;
-    private final BackupRepository backups;
+    private final BackupRepository repository;
     private final String toolVersion;
     private final InstantSource clock;
     private final TransferListener listener;
 
     public SnapshotBackup(
             Cluster cluster,
-            BackupRepository backups,
+            BackupRepository repository,
             String toolVersion,
             InstantSource clock,
             TransferListener listener) {
         this.cluster = cluster;
-        this.backups = backups;
+        this.repository = repository;
         this.toolVersion = toolVersion;
         this.clock = clock;
         this.listener = listener;
@@ -75,24 +75,23 @@ public final class SnapshotBackup {
 
     /// The result of a backup.
     ///
-    /// @param proof the HashKV verification; empty if no member confirmed the snapshot
+    /// @param verification the HashKV verification; empty if no member confirmed the snapshot
     /// @param warnings problems that did not prevent the backup
-    /// @param damaged the error for the first member whose snapshot was corrupt, if another member
-    ///   had to be used
-    public record Captured(
+    /// @param corruptSource the error for the first member whose snapshot was corrupt, if another
+    ///   member had to be used
+    public record Result(
             Manifest manifest,
-            Optional<VerificationRecord> proof,
+            Optional<VerificationRecord> verification,
             List<String> warnings,
-            Optional<OperatorException> damaged) {}
+            Optional<OperatorException> corruptSource) {}
 
-    /// @param hold the lock of the role `BACKUP`
+    /// @param lock the lock of the role `BACKUP`
     /// @param store the store address, for the record of the latest backup
-    public Captured run(HeldLock hold, StoreAddress store)
-            throws IOException, InterruptedException {
+    public Result run(HeldLock lock, StoreAddress store) throws IOException, InterruptedException {
         var begun = clock.instant();
         var record = cluster.record();
         var signer = cluster.pki().signer();
-        backups.refuseOthers(record.uid(), signer.verifyingKey());
+        repository.requireOwner(record.uid(), signer.verifyingKey());
         var recipients = new AgeRecipients(cluster.spec().backup().recipients());
         recipients.check();
         var recovery = new AgeRecipients(cluster.spec().backup().escrow());
@@ -101,45 +100,47 @@ public final class SnapshotBackup {
         var candidates = SourceSelector.order(view, cluster.name());
         var membership = view.membership().orElseThrow();
         var lineage =
-                backups.lineages(signer.verifyingKey())
+                repository
+                        .lineages(signer.verifyingKey())
                         .current(LineageId.of(membership.clusterId(), record.incarnation()));
         var scratch = ScratchDirectory.at(cluster.state().scratch());
         // Read this first, because the archive keeps advancing during the snapshot.
-        var newest = backups.log(signer.verifyingKey()).newest(lineage);
+        var newest = repository.log(signer.verifyingKey()).newest(lineage);
         long archived =
                 Math.max(archivedFromHere(lineage), newest.map(LogCatalog.Entry::last).orElse(0L));
         var end =
                 newest.isPresent()
                         ? ArchiveEnd.of(
-                                backups.log(signer.verifyingKey()),
+                                repository.log(signer.verifyingKey()),
                                 newest.get(),
                                 ChainKeys.known(cluster.state()).apply(lineage),
-                                scratch.file())
+                                scratch.newFile())
                         : Optional.<ArchiveEnd>empty();
-        scratch.require(databaseBytes(view) * 6 / 5);
-        var strange = claim(hold, record, membership, lineage, signer);
+        scratch.requireSpace(databaseBytes(view) * 6 / 5);
+        var untrusted = claim(lock, record, membership, lineage, signer);
         var warnings = new ArrayList<String>();
-        strange.ifPresent(card ->
+        untrusted.ifPresent(object ->
                 warnings.add(
                         "%s was not written by this cluster and has been replaced: %s"
-                                .formatted(card.object(), card.reason())));
+                                .formatted(object.object(), object.reason())));
         if (recovery.any()) {
-            hold.check();
-            backups.keepEscrow(cluster.state(), recovery).ifPresent(warnings::add);
+            lock.check();
+            repository.updateEscrow(cluster.state(), recovery).ifPresent(warnings::add);
         }
-        var file = scratch.file();
+        var file = scratch.newFile();
         try {
             var download = new SnapshotDownload(cluster.name(), cluster.etcd(), clock, listener);
-            var sampling = new SnapshotHashCheck(cluster.etcd(), clock);
-            var known = new Known(earlier(lineage), archived, end, signer.verifyingKey(), view);
-            var purpose =
-                    new Purpose(
+            var hashCheck = new SnapshotHashCheck(cluster.etcd(), clock);
+            var known =
+                    new PriorState(earlier(lineage), archived, end, signer.verifyingKey(), view);
+            var context =
+                    new UploadContext(
                             record.uid(),
                             lineage,
                             "%016x".formatted(membership.clusterId()),
                             recipients,
                             signer,
-                            hold);
+                            lock);
             var stored =
                     download.to(
                             file,
@@ -147,65 +148,65 @@ public final class SnapshotBackup {
                             snapshot ->
                                     store(
                                             snapshot,
-                                            new SnapshotCheck(download, snapshot, sampling, known),
-                                            purpose));
+                                            new SnapshotCheck(download, snapshot, hashCheck, known),
+                                            context));
             var manifest = stored.manifest();
-            var proof = prove(manifest, stored.proof(), signer);
+            var verification = recordVerification(manifest, stored.evidence(), signer);
             LatestBackup.write(
                     cluster.state(),
                     manifest,
-                    proof,
+                    verification,
                     Duration.between(begun, clock.instant()),
                     store,
-                    backups.location(manifest));
+                    repository.location(manifest));
             warnings.addAll(download.warnings());
-            return new Captured(manifest, proof, warnings, download.damaged());
+            return new Result(manifest, verification, warnings, download.corruptSource());
         } finally {
             Files.deleteIfExists(file);
         }
     }
 
     /// The cluster identity, keys and lock that an upload needs.
-    private record Purpose(
+    private record UploadContext(
             String clusterUid,
             LineageId lineage,
             String clusterId,
             AgeRecipients recipients,
             SigningKey signer,
-            HeldLock hold) {}
+            HeldLock lock) {}
 
-    private record Stored(Manifest manifest, Optional<Sampled> proof) {}
+    private record Stored(Manifest manifest, Optional<Sampled> evidence) {}
 
-    private Stored store(Downloaded snapshot, SnapshotCheck check, Purpose purpose)
+    private Stored store(Downloaded snapshot, SnapshotCheck check, UploadContext context)
             throws IOException, InterruptedException {
         var draft =
                 new Draft(
-                        purpose.clusterUid(),
-                        purpose.lineage(),
-                        purpose.clusterId(),
+                        context.clusterUid(),
+                        context.lineage(),
+                        context.clusterId(),
                         snapshot.etcdVersion(),
                         snapshot.source(),
                         snapshot.revision(),
                         toolVersion,
                         snapshot.takenAt(),
-                        purpose.recipients(),
+                        context.recipients(),
                         check);
         var manifest =
-                backups.publish(
+                repository.publish(
                         snapshot.file(),
                         draft,
-                        purpose.signer(),
-                        new Surroundings(purpose.hold()::check, clock, listener));
-        return new Stored(manifest, check.proof());
+                        context.signer(),
+                        new Context(context.lock()::check, clock, listener));
+        return new Stored(manifest, check.evidence());
     }
 
-    private Optional<VerificationRecord> prove(
+    private Optional<VerificationRecord> recordVerification(
             Manifest manifest, Optional<Sampled> sampled, SigningKey signer)
             throws IOException, InterruptedException {
         if (sampled.isEmpty()) {
             return Optional.empty();
         }
-        var proof =
+        var verification =
                 new VerificationRecord(
                         manifest.id(),
                         manifest.lineage(),
@@ -215,8 +216,8 @@ public final class SnapshotBackup {
                         Optional.of(sampled.get()),
                         toolVersion,
                         clock.instant().truncatedTo(ChronoUnit.MILLIS));
-        backups.record(proof, signer);
-        return Optional.of(proof);
+        repository.record(verification, signer);
+        return Optional.of(verification);
     }
 
     private static long databaseBytes(ClusterView view) {
@@ -230,19 +231,19 @@ public final class SnapshotBackup {
     /// Returns the locally recorded archive revision, which can be higher than the store shows.
     private long archivedFromHere(LineageId lineage) throws IOException {
         return ArchiveWatermark.read(cluster.state())
-                .filter(mark -> mark.lineage().equals(lineage.text()))
+                .filter(watermark -> watermark.lineage().equals(lineage.text()))
                 .map(ArchiveWatermark::revision)
                 .orElse(0L);
     }
 
     private List<Backup> earlier(LineageId lineage) throws IOException {
-        return backups.catalogue().backups().stream()
+        return repository.catalog().backups().stream()
                 .filter(backup -> backup.lineage().equals(lineage))
                 .toList();
     }
 
     private Optional<Unreadable> claim(
-            HeldLock hold,
+            HeldLock lock,
             ClusterRecord record,
             Membership membership,
             LineageId lineage,
@@ -250,9 +251,9 @@ public final class SnapshotBackup {
             throws IOException, InterruptedException {
         var now = clock.instant();
         var pki = cluster.pki();
-        hold.check();
-        var strange =
-                backups.claim(
+        lock.check();
+        var untrusted =
+                repository.claim(
                         new ClusterManifest(
                                 cluster.name(),
                                 record.uid(),
@@ -266,12 +267,12 @@ public final class SnapshotBackup {
                                                         member.peerUrls()))
                                         .toList(),
                                 Map.of(
-                                        "peer", pem(pki.peerAuthorityCertificate()),
-                                        "client", pem(pki.clientAuthorityCertificate())),
+                                        "peer", pem(pki.peerCaCertificate()),
+                                        "client", pem(pki.clientCaCertificate())),
                                 now),
                         signer);
-        hold.check();
-        backups.openLineage(
+        lock.check();
+        repository.openLineage(
                 new LineageManifest(
                         lineage,
                         record.incarnation(),
@@ -279,7 +280,7 @@ public final class SnapshotBackup {
                         LineageOrigin.parse(record.origin()),
                         record.createdAt()),
                 signer);
-        return strange;
+        return untrusted;
     }
 
     private static String pem(X509Certificate certificate) {

@@ -1,6 +1,6 @@
 package dev.quorate.backup.capture;
 
-import dev.quorate.backup.capture.DataLossHeuristics.Figures;
+import dev.quorate.backup.capture.DataLossHeuristics.SnapshotStats;
 import dev.quorate.backup.capture.SnapshotDownload.Downloaded;
 import dev.quorate.backup.capture.SnapshotHashCheck.Compared;
 import dev.quorate.backup.catalog.Backup;
@@ -24,19 +24,19 @@ import java.util.Optional;
 final class SnapshotCheck implements Check {
     private final SnapshotDownload download;
     private final Downloaded snapshot;
-    private final SnapshotHashCheck sampling;
-    private final Known known;
-    private Optional<Sampled> proof = Optional.empty();
+    private final SnapshotHashCheck hashCheck;
+    private final PriorState prior;
+    private Optional<Sampled> evidence = Optional.empty();
 
     SnapshotCheck(
             SnapshotDownload download,
             Downloaded snapshot,
-            SnapshotHashCheck sampling,
-            Known known) {
+            SnapshotHashCheck hashCheck,
+            PriorState prior) {
         this.download = download;
         this.snapshot = snapshot;
-        this.sampling = sampling;
-        this.known = known;
+        this.hashCheck = hashCheck;
+        this.prior = prior;
     }
 
     /// The state that was known before the snapshot started.
@@ -45,7 +45,7 @@ final class SnapshotCheck implements Check {
     /// @param archived the last archived revision of the lineage, or 0
     /// @param end the chain position of the newest stored segment, if readable
     /// @param trusted the key that must have signed an earlier backup
-    record Known(
+    record PriorState(
             List<Backup> earlier,
             long archived,
             Optional<ArchiveEnd> end,
@@ -54,33 +54,34 @@ final class SnapshotCheck implements Check {
 
     /// Returns the HashKV evidence after the check has run, or empty if no member confirmed the
     /// snapshot.
-    Optional<Sampled> proof() {
-        return proof;
+    Optional<Sampled> evidence() {
+        return evidence;
     }
 
     @Override
     public Checked run() throws IOException, InterruptedException {
         var report = download.verify(snapshot);
         var compared = compare(report);
-        proof = compared.proof();
+        evidence = compared.evidence();
         var suspicions =
                 new ArrayList<>(
                         DataLossHeuristics.of(
-                                new Figures(snapshot.takenAt(), report.revision(), report.keys()),
-                                known.earlier(),
-                                known.archived(),
-                                known.trusted(),
-                                known.view()));
-        suspicions.addAll(compared.contradictions());
-        anotherHistory(report).ifPresent(suspicions::add);
+                                new SnapshotStats(
+                                        snapshot.takenAt(), report.revision(), report.keys()),
+                                prior.earlier(),
+                                prior.archived(),
+                                prior.trusted(),
+                                prior.view()));
+        suspicions.addAll(compared.mismatches());
+        detectRollback(report).ifPresent(suspicions::add);
         return new Checked(report, suspicions);
     }
 
-    private Optional<String> anotherHistory(SnapshotReport report) throws IOException {
-        if (known.end().isEmpty()) {
+    private Optional<String> detectRollback(SnapshotReport report) throws IOException {
+        if (prior.end().isEmpty()) {
             return Optional.empty();
         }
-        var end = known.end().get();
+        var end = prior.end().get();
         try (var file = SnapshotFile.open(snapshot.file())) {
             return end.contradictedBy(file, report)
                     ? Optional.of(
@@ -93,10 +94,10 @@ final class SnapshotCheck implements Check {
     private Compared compare(SnapshotReport report) throws IOException, InterruptedException {
         var members =
                 snapshot.members().stream()
-                        .map(seen -> Observer.endpoint(seen.host().orElseThrow().host()))
+                        .map(seen -> Observer.endpoint(seen.host().orElseThrow().spec()))
                         .toList();
         try (var file = SnapshotFile.open(snapshot.file())) {
-            return sampling.compare(file, report.revision(), snapshot.source().member(), members);
+            return hashCheck.compare(file, report.revision(), snapshot.source().member(), members);
         }
     }
 }

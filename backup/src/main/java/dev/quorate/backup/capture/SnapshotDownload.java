@@ -45,7 +45,7 @@ final class SnapshotDownload {
     private final InstantSource clock;
     private final TransferListener listener;
     private final List<String> warnings = new ArrayList<>();
-    private Optional<OperatorException> damaged = Optional.empty();
+    private Optional<OperatorException> corruptSource = Optional.empty();
 
     SnapshotDownload(String cluster, Etcd etcd, InstantSource clock, TransferListener listener) {
         this.cluster = cluster;
@@ -71,7 +71,7 @@ final class SnapshotDownload {
 
     /// Processes a downloaded snapshot.
     @FunctionalInterface
-    interface Use<T> {
+    interface Handler<T> {
         /// @throws OperatorException from [#verify], which makes the download try the next member
         T of(Downloaded snapshot) throws IOException, InterruptedException;
     }
@@ -82,13 +82,13 @@ final class SnapshotDownload {
     }
 
     /// Returns the error for the first member whose snapshot was corrupt, if any.
-    Optional<OperatorException> damaged() {
-        return damaged;
+    Optional<OperatorException> corruptSource() {
+        return corruptSource;
     }
 
     /// @param candidates at least one member, in order of preference
     /// @param file created by this method; may be left behind after a failure
-    <T> T to(Path file, List<MemberView> candidates, Use<T> use)
+    <T> T to(Path file, List<MemberView> candidates, Handler<T> use)
             throws IOException, InterruptedException {
         var members = new ArrayList<>(candidates);
         for (var candidate : candidates) {
@@ -104,21 +104,21 @@ final class SnapshotDownload {
                 warnings.add(
                         "cannot get a snapshot from %s: %s"
                                 .formatted(candidate.member().label(), failed.getMessage()));
-            } catch (OperatorException unsound) {
-                if (unsound.code() != ErrorCode.SNAPSHOT_CORRUPT) {
-                    throw unsound;
+            } catch (OperatorException corrupt) {
+                if (corrupt.code() != ErrorCode.SNAPSHOT_CORRUPT) {
+                    throw corrupt;
                 }
-                damaged = damaged.or(() -> Optional.of(unsound));
+                corruptSource = corruptSource.or(() -> Optional.of(corrupt));
                 warnings.add(
                         "%s; if this happens again, run: %s"
                                 .formatted(
-                                        unsound.problem(),
+                                        corrupt.problem(),
                                         replaceCommand(candidate.member().label())));
             }
             Files.deleteIfExists(file);
             Collections.rotate(members, -1);
         }
-        throw damaged.orElseGet(() ->
+        throw corruptSource.orElseGet(() ->
                 new OperatorException(
                         Failure.FAILED,
                         ErrorCode.NO_SNAPSHOT,
@@ -131,7 +131,7 @@ final class SnapshotDownload {
     /// @param members all candidates
     private Downloaded from(MemberView member, Path file, List<MemberView> members)
             throws EtcdException, IOException, InterruptedException {
-        var endpoint = Observer.endpoint(member.host().orElseThrow().host());
+        var endpoint = Observer.endpoint(member.host().orElseThrow().spec());
         // After a linearizable read, the member has applied all acknowledged writes. The snapshot
         // must contain at least the member's revision at that point.
         etcd.members(endpoint, true, CALL_DEADLINE);
@@ -141,7 +141,7 @@ final class SnapshotDownload {
                         .orElseThrow(
                                 () -> new EtcdException(EtcdException.Kind.OTHER, probe.problem()));
         var takenAt = clock.instant().truncatedTo(ChronoUnit.MILLIS);
-        listener.begun(
+        listener.started(
                 "streaming from " + member.member().label(),
                 member.answered().map(Answered::dbSize).orElse(0L));
         var ownerOnly =
@@ -150,7 +150,7 @@ final class SnapshotDownload {
         try (var out =
                 new BufferedOutputStream(
                         Files.newOutputStream(file, StandardOpenOption.WRITE), BUFFER_BYTES)) {
-            etcd.snapshot(endpoint, new Reported(out, listener), IDLE_DEADLINE);
+            etcd.snapshot(endpoint, new ProgressOutput(out, listener), IDLE_DEADLINE);
             out.flush();
         }
         var source = new Source(member.member().label(), status.member(), status.revision());
@@ -162,7 +162,7 @@ final class SnapshotDownload {
         try (var snapshot = SnapshotFile.open(file)) {
             return snapshot.revision();
         } catch (SnapshotException unreadable) {
-            throw unsound(source, unreadable.finding().toString());
+            throw corrupt(source, unreadable.finding().toString());
         }
     }
 
@@ -172,11 +172,11 @@ final class SnapshotDownload {
         var source = downloaded.source();
         try (var snapshot = SnapshotFile.open(downloaded.file())) {
             return switch (snapshot.verify(TrailerRule.REQUIRED)) {
-                case SnapshotVerdict.Unsound(var findings) ->
-                        throw unsound(source, findings.getFirst().toString());
-                case SnapshotVerdict.Sound(var report) -> {
+                case SnapshotVerdict.Corrupt(var findings) ->
+                        throw corrupt(source, findings.getFirst().toString());
+                case SnapshotVerdict.Intact(var report) -> {
                     if (report.revision() < source.barrierRevision()) {
-                        throw unsound(
+                        throw corrupt(
                                 source,
                                 "its revision is %d, but the member was already at revision %d"
                                         .formatted(report.revision(), source.barrierRevision()));
@@ -185,11 +185,11 @@ final class SnapshotDownload {
                 }
             };
         } catch (SnapshotException unreadable) {
-            throw unsound(source, unreadable.finding().toString());
+            throw corrupt(source, unreadable.finding().toString());
         }
     }
 
-    private OperatorException unsound(Source source, String why) {
+    private OperatorException corrupt(Source source, String why) {
         return new OperatorException(
                 Failure.MISMATCH,
                 ErrorCode.SNAPSHOT_CORRUPT,
@@ -203,10 +203,10 @@ final class SnapshotDownload {
         return "quorate member replace %s -c %s".formatted(member, cluster);
     }
 
-    private static final class Reported extends FilterOutputStream {
+    private static final class ProgressOutput extends FilterOutputStream {
         private final TransferListener listener;
 
-        Reported(OutputStream sink, TransferListener listener) {
+        ProgressOutput(OutputStream sink, TransferListener listener) {
             super(sink);
             this.listener = listener;
         }
@@ -214,7 +214,7 @@ final class SnapshotDownload {
         @Override
         public void write(byte[] buffer, int offset, int length) throws IOException {
             out.write(buffer, offset, length);
-            listener.moved(length);
+            listener.transferred(length);
         }
     }
 }

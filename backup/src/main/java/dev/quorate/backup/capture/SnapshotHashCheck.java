@@ -24,10 +24,10 @@ import java.util.Optional;
 /// on a member while it runs, so only a few members are queried, followers first.
 final class SnapshotHashCheck {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotHashCheck.class);
-    private static final Duration CALL = Duration.ofSeconds(10);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
     /// HashKV takes seconds on a large database.
-    private static final Duration HASH = Duration.ofSeconds(60);
+    private static final Duration HASH_TIMEOUT = Duration.ofSeconds(60);
 
     /// Two members are enough to detect that one is corrupt.
     private static final int MEMBERS_MAX = 2;
@@ -42,42 +42,43 @@ final class SnapshotHashCheck {
 
     /// The result of the comparison.
     ///
-    /// @param proof empty if no member answered, any member differs, or only the source member
+    /// @param evidence empty if no member answered, any member differs, or only the source member
     ///   matches although the cluster has others
-    /// @param contradictions a message for each member whose HashKV differs from the snapshot
-    record Compared(Optional<Sampled> proof, List<String> contradictions) {}
+    /// @param mismatches a message for each member whose HashKV differs from the snapshot
+    record Compared(Optional<Sampled> evidence, List<String> mismatches) {}
 
     /// @param source the member that provided the snapshot
     /// @param members the healthy members, followers first
     Compared compare(SnapshotFile file, long revision, MemberId source, List<Endpoint> members)
             throws IOException, InterruptedException {
         var agreed = new ArrayList<HashKvSample>();
-        var contradictions = new ArrayList<String>();
+        var mismatches = new ArrayList<String>();
         for (var member : members.stream().limit(MEMBERS_MAX).toList()) {
-            var mark = ask(member, revision);
-            if (mark.isPresent()
-                    && file.hashKv(revision, mark.get().compactRevision())
+            var hashSample = ask(member, revision);
+            if (hashSample.isPresent()
+                    && file.hashKv(revision, hashSample.get().compactRevision())
                             instanceof HashKv.Hash expected) {
-                if (expected.agreesWith(mark.get().hash())) {
-                    agreed.add(mark.get());
+                if (expected.matches(hashSample.get().hash())) {
+                    agreed.add(hashSample.get());
                 } else {
-                    contradictions.add(contradiction(mark.get(), expected));
+                    mismatches.add(mismatch(hashSample.get(), expected));
                 }
             }
         }
-        var vouched =
+        var confirmed =
                 members.size() == 1
-                        || agreed.stream().anyMatch(mark -> !mark.member().equals(source));
+                        || agreed.stream()
+                                .anyMatch(hashSample -> !hashSample.member().equals(source));
         return new Compared(
-                contradictions.isEmpty() && vouched ? proof(agreed) : Optional.empty(),
-                List.copyOf(contradictions));
+                mismatches.isEmpty() && confirmed ? evidence(agreed) : Optional.empty(),
+                List.copyOf(mismatches));
     }
 
     private Optional<HashKvSample> ask(Endpoint member, long revision) throws InterruptedException {
         try {
             // A linearizable read ensures that this member has applied the snapshot's revision.
-            etcd.members(member, true, CALL);
-            var sample = etcd.hash(member, revision, HASH);
+            etcd.members(member, true, CALL_TIMEOUT);
+            var sample = etcd.hash(member, revision, HASH_TIMEOUT);
             return Optional.of(
                     new HashKvSample(
                             sample.member(),
@@ -85,26 +86,26 @@ final class SnapshotHashCheck {
                             sample.compactRevision(),
                             sample.hash(),
                             clock.instant()));
-        } catch (EtcdException cannotTell) {
+        } catch (EtcdException failed) {
             // The revision was compacted or the member is down. The snapshot is still valid.
             LOG.atDebug()
                     .addKeyValue("member", member)
-                    .setCause(cannotTell)
+                    .setCause(failed)
                     .log("HashKV request failed");
             return Optional.empty();
         }
     }
 
-    private static String contradiction(HashKvSample mark, Hash expected) {
+    private static String mismatch(HashKvSample hashSample, Hash expected) {
         return "HashKV of member %s at revision %d does not match the snapshot: %d, expected %d"
                 .formatted(
-                        mark.member(),
-                        mark.revision(),
-                        Integer.toUnsignedLong(mark.hash()),
+                        hashSample.member(),
+                        hashSample.revision(),
+                        Integer.toUnsignedLong(hashSample.hash()),
                         Integer.toUnsignedLong(expected.value()));
     }
 
-    private static Optional<Sampled> proof(List<HashKvSample> agreed) {
+    private static Optional<Sampled> evidence(List<HashKvSample> agreed) {
         if (agreed.isEmpty()) {
             return Optional.empty();
         }

@@ -48,9 +48,12 @@ public record Catalog(
     }
 
     /// Returns the catalog as if every manifest still had its data object.
-    public Catalog promised() {
+    public Catalog assumingComplete() {
         return new Catalog(
-                cluster, backups.stream().map(Backup::promised).toList(), orphans, unreadable);
+                cluster,
+                backups.stream().map(Backup::assumingComplete).toList(),
+                orphans,
+                unreadable);
     }
 
     public Catalog without(Backup backup) {
@@ -66,14 +69,15 @@ public record Catalog(
     public Optional<Backup> newest(VerifyingKey trusted) {
         return backups.stream()
                 .max(
-                        Comparator.comparing((Backup backup) -> backup.signing().by(trusted))
+                        Comparator.comparing((Backup backup) ->
+                                        backup.signatureStatus().isSignedBy(trusted))
                                 .thenComparing(Backup::id));
     }
 
     /// Returns the newest backup that may be selected automatically.
     public Optional<Backup> latest(VerifyingKey trusted) {
         return backups.stream()
-                .filter(backup -> backup.choosable(trusted))
+                .filter(backup -> backup.selectable(trusted))
                 .max(Comparator.comparing(Backup::id));
     }
 
@@ -92,7 +96,8 @@ public record Catalog(
         }
         var own =
                 exact.stream()
-                        .filter(backup -> trusted.filter(backup.signing()::by).isPresent())
+                        .filter(backup ->
+                                trusted.filter(backup.signatureStatus()::isSignedBy).isPresent())
                         .toList();
         if (own.size() == 1) {
             return own.getFirst();

@@ -2,7 +2,7 @@ package dev.quorate.backup.catalog;
 
 import dev.quorate.backup.catalog.Catalog.Orphan;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
-import dev.quorate.backup.catalog.RepositoryLayout.Place;
+import dev.quorate.backup.catalog.RepositoryLayout.BackupObject;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.SignedJson;
@@ -26,7 +26,7 @@ import java.util.stream.Gatherers;
 
 /// Builds a [Catalog] by listing snapshots and verification records and reading their documents.
 public final class CatalogReader {
-    static final int READS_AT_ONCE = 8;
+    static final int READ_CONCURRENCY = 8;
 
     private final BackupStore store;
     private final RepositoryLayout layout;
@@ -37,7 +37,7 @@ public final class CatalogReader {
     }
 
     /// The listed objects of one backup.
-    private record Found(Place place, Map<String, StoredObject> parts) {}
+    private record BackupFolder(BackupObject place, Map<String, StoredObject> parts) {}
 
     /// The result of reading one manifest.
     private sealed interface Read {
@@ -51,15 +51,15 @@ public final class CatalogReader {
     }
 
     public Catalog read() throws IOException {
-        var proofs = proofNames();
-        var withManifest = new ArrayList<Found>();
+        var verifications = verificationNames();
+        var withManifest = new ArrayList<BackupFolder>();
         var orphans = new ArrayList<Orphan>();
         for (var found : folders()) {
             if (found.parts().containsKey(RepositoryLayout.MANIFEST)) {
                 withManifest.add(found);
                 continue;
             }
-            for (var name : List.of(RepositoryLayout.DATA, RepositoryLayout.SEALED_DATA)) {
+            for (var name : List.of(RepositoryLayout.DATA, RepositoryLayout.ENCRYPTED_DATA)) {
                 var data = found.parts().get(name);
                 if (data != null) {
                     orphans.add(new Orphan(data.key(), data.bytes(), data.modified()));
@@ -72,7 +72,7 @@ public final class CatalogReader {
                 withManifest.stream()
                         .gather(
                                 Gatherers.mapConcurrent(
-                                        READS_AT_ONCE, found -> read(found, proofs)))) {
+                                        READ_CONCURRENCY, found -> read(found, verifications)))) {
             reads.forEach(read -> {
                 switch (read) {
                     case Read.Usable(var backup, var hold) -> {
@@ -89,26 +89,26 @@ public final class CatalogReader {
         return new Catalog(layout.cluster(), backups, orphans, unreadable);
     }
 
-    private List<Found> folders() throws IOException {
-        var folders = new TreeMap<String, Found>();
+    private List<BackupFolder> folders() throws IOException {
+        var folders = new TreeMap<String, BackupFolder>();
         try (var objects = store.list(layout.snapshots())) {
             objects.forEach(object ->
-                    RepositoryLayout.place(object.key(), layout.snapshots())
+                    RepositoryLayout.parseBackupKey(object.key(), layout.snapshots())
                             .ifPresent(place ->
                                     folders.computeIfAbsent(
                                                     place.lineage() + "/" + place.id().folder(),
-                                                    _ -> new Found(place, new HashMap<>()))
+                                                    _ -> new BackupFolder(place, new HashMap<>()))
                                             .parts()
                                             .put(place.name(), object)));
         }
         return List.copyOf(folders.values());
     }
 
-    private Map<String, VerificationRecordNames> proofNames() throws IOException {
+    private Map<String, VerificationRecordNames> verificationNames() throws IOException {
         var names = new HashMap<String, VerificationRecordNames>();
-        try (var objects = store.list(layout.proofs())) {
+        try (var objects = store.list(layout.verifications())) {
             objects.forEach(object ->
-                    RepositoryLayout.place(object.key(), layout.proofs())
+                    RepositoryLayout.parseBackupKey(object.key(), layout.verifications())
                             .ifPresent(place ->
                                     names.computeIfAbsent(
                                                     place.lineage() + "/" + place.id().folder(),
@@ -118,7 +118,7 @@ public final class CatalogReader {
         return names;
     }
 
-    private Read read(Found found, Map<String, VerificationRecordNames> proofs) {
+    private Read read(BackupFolder found, Map<String, VerificationRecordNames> verifications) {
         var place = found.place();
         var key = layout.manifest(place.lineage(), place.id());
         try {
@@ -133,14 +133,16 @@ public final class CatalogReader {
                                 "stored under the wrong name: it is the manifest of backup %s of cluster %s"
                                         .formatted(manifest.id(), manifest.cluster())));
             }
-            var names = proofs.get(place.lineage() + "/" + place.id().folder());
-            var hold = hold(found, json.signing());
+            var names = verifications.get(place.lineage() + "/" + place.id().folder());
+            var hold = hold(found, json.signatureStatus());
             return new Read.Usable(
                     new Backup(
                             manifest,
-                            json.signing(),
-                            names == null ? List.of() : proofs(names, manifest, json.signing()),
-                            hold.counts(),
+                            json.signatureStatus(),
+                            names == null
+                                    ? List.of()
+                                    : verifications(names, manifest, json.signatureStatus()),
+                            hold.effective(),
                             complete(found, manifest)),
                     hold.problem().map(why -> new Unreadable(holdKey(place), why)));
         } catch (DocumentException unusable) {
@@ -154,36 +156,37 @@ public final class CatalogReader {
         }
     }
 
-    private RetentionHold hold(Found found, SignatureStatus signing) throws IOException {
+    private RetentionHold hold(BackupFolder found, SignatureStatus signatureStatus)
+            throws IOException {
         if (!found.parts().containsKey(RepositoryLayout.HOLD)) {
             return RetentionHold.NONE;
         }
-        return signing instanceof SignatureStatus.Signed(var owner)
+        return signatureStatus instanceof SignatureStatus.Signed(var owner)
                 ? RetentionHold.read(store, holdKey(found.place()), found.place().id(), owner)
                 : new RetentionHold(true, Optional.empty());
     }
 
-    private ObjectKey holdKey(Place place) {
+    private ObjectKey holdKey(BackupObject place) {
         return layout.part(place.lineage(), place.id(), RepositoryLayout.HOLD);
     }
 
     /// Data is written before its manifest, but listings are not atomic, so missing data is looked
     /// up directly.
-    private boolean complete(Found found, Manifest manifest) throws IOException {
+    private boolean complete(BackupFolder found, Manifest manifest) throws IOException {
         var data = layout.data(manifest);
         return found.parts().values().stream().anyMatch(part -> part.key().equals(data))
                 || store.find(data).isPresent();
     }
 
-    private List<VerificationRecord> proofs(
-            VerificationRecordNames names, Manifest manifest, SignatureStatus signing)
+    private List<VerificationRecord> verifications(
+            VerificationRecordNames names, Manifest manifest, SignatureStatus signatureStatus)
             throws IOException {
         // A record can be first in several lists; read it only once.
         var read = new LinkedHashMap<ObjectKey, Optional<VerificationRecord>>();
-        for (var row : names.rows()) {
-            for (var key : row) {
+        for (var candidates : names.candidates()) {
+            for (var key : candidates) {
                 if (!read.containsKey(key)) {
-                    read.put(key, proof(key, manifest, signing));
+                    read.put(key, verification(key, manifest, signatureStatus));
                 }
                 if (read.getOrDefault(key, Optional.empty()).isPresent()) {
                     break;
@@ -195,18 +198,18 @@ public final class CatalogReader {
 
     /// Accepts a record only if the manifest's key signed it and it refers to the same stored
     /// bytes.
-    private Optional<VerificationRecord> proof(
-            ObjectKey key, Manifest manifest, SignatureStatus signing) throws IOException {
+    private Optional<VerificationRecord> verification(
+            ObjectKey key, Manifest manifest, SignatureStatus signatureStatus) throws IOException {
         try {
             var json = SignedJson.read(SmallObject.read(store, key));
-            var proof = VerificationRecord.read(json.fields());
-            return signing instanceof SignatureStatus.Signed(var signer)
-                            && json.signing().by(signer)
-                            && proof.id().equals(manifest.id())
-                            && proof.lineage().equals(manifest.lineage())
-                            && proof.stored().equals(manifest.stored())
-                            && layout.proof(proof).equals(key)
-                    ? Optional.of(proof)
+            var verification = VerificationRecord.read(json.fields());
+            return signatureStatus instanceof SignatureStatus.Signed(var signer)
+                            && json.signatureStatus().isSignedBy(signer)
+                            && verification.id().equals(manifest.id())
+                            && verification.lineage().equals(manifest.lineage())
+                            && verification.stored().equals(manifest.stored())
+                            && layout.verification(verification).equals(key)
+                    ? Optional.of(verification)
                     : Optional.empty();
         } catch (DocumentException | UnreadableException | NoSuchFileException unusable) {
             return Optional.empty();

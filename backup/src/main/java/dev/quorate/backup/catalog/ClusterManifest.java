@@ -18,21 +18,21 @@ import java.util.TreeMap;
 ///
 /// @param uid the UID of the cluster that owns the repository
 /// @param lineage the lineage that new backups are added to
-/// @param specification the spec as YAML
-/// @param authorities the `peer` and `client` CA certificates as PEM
+/// @param spec the spec as YAML
+/// @param caCertificates the `peer` and `client` CA certificates as PEM
 public record ClusterManifest(
         String cluster,
         String uid,
         LineageId lineage,
-        String specification,
+        String spec,
         List<Member> members,
-        Map<String, String> authorities,
+        Map<String, String> caCertificates,
         Instant updatedAt) {
     static final int FORMAT = 1;
 
     public ClusterManifest {
         members = List.copyOf(members);
-        authorities = Map.copyOf(authorities);
+        caCertificates = Map.copyOf(caCertificates);
     }
 
     public record Member(String name, MemberId id, List<String> peerUrls) {
@@ -43,11 +43,12 @@ public record ClusterManifest(
 
     /// A cluster manifest as read from the store.
     ///
-    /// @param signing must be checked, because anyone with write access can replace the object
-    public record Found(ClusterManifest card, SignatureStatus signing) {}
+    /// @param signatureStatus must be checked, because anyone with write access can replace the
+    ///   object
+    public record Found(ClusterManifest manifest, SignatureStatus signatureStatus) {}
 
     /// Returns whether the manifests are equal apart from `updatedAt`.
-    public boolean saysTheSameAs(ClusterManifest other) {
+    public boolean sameContentAs(ClusterManifest other) {
         return fields(Instant.EPOCH).equals(other.fields(Instant.EPOCH));
     }
 
@@ -61,7 +62,7 @@ public record ClusterManifest(
         fields.put("cluster", cluster);
         fields.put("uid", uid);
         fields.put("lineage", lineage.text());
-        fields.put("spec", specification);
+        fields.put("spec", spec);
         fields.put(
                 "members",
                 members.stream()
@@ -71,7 +72,7 @@ public record ClusterManifest(
                                         "id", member.id().toString(),
                                         "peerUrls", member.peerUrls()))
                         .toList());
-        fields.put("caCertificates", authorities);
+        fields.put("caCertificates", caCertificates);
         fields.put("updatedAt", at.toString());
         return fields;
     }
@@ -80,21 +81,21 @@ public record ClusterManifest(
         var json = SignedJson.read(bytes);
         var fields = json.fields();
         ManifestFormat.checkFormat(fields, FORMAT);
-        var authorities = new TreeMap<String, String>();
+        var caCertificates = new TreeMap<String, String>();
         var written = fields.object("caCertificates");
         for (var name : written.values().keySet()) {
-            authorities.put(name, written.text(name));
+            caCertificates.put(name, written.string(name));
         }
         return new Found(
                 new ClusterManifest(
-                        fields.text("cluster"),
-                        fields.text("uid"),
+                        fields.string("cluster"),
+                        fields.string("uid"),
                         fields.parsed("lineage", LineageId::new),
-                        fields.text("spec"),
+                        fields.string("spec"),
                         members(fields),
-                        authorities,
+                        caCertificates,
                         fields.time("updatedAt")),
-                json.signing());
+                json.signatureStatus());
     }
 
     private static List<Member> members(JsonFields fields) throws DocumentException {
@@ -102,9 +103,9 @@ public record ClusterManifest(
         for (var member : fields.objects("members")) {
             members.add(
                     new Member(
-                            member.text("name"),
+                            member.string("name"),
                             member.parsed("id", MemberId::parse),
-                            member.texts("peerUrls")));
+                            member.strings("peerUrls")));
         }
         return members;
     }

@@ -24,8 +24,8 @@ import java.util.TreeMap;
 /// @param hashKv the HashKV that all members reported; 0 if the drill failed earlier or backups are
 ///   encrypted
 /// @param problem why the drill failed; empty if it passed
-/// @param took the duration of each restore phase
-/// @param compared the duration of the key comparison, which a real restore skips
+/// @param phases the duration of each restore phase
+/// @param compareTime the duration of the key comparison, which a real restore skips
 /// @param storedBytes the number of bytes downloaded
 /// @param at when the drill started
 public record DrillRecord(
@@ -39,8 +39,8 @@ public record DrillRecord(
         long keys,
         long hashKv,
         Optional<String> problem,
-        Phases took,
-        Duration compared,
+        Phases phases,
+        Duration compareTime,
         long storedBytes,
         String toolVersion,
         Instant at) {
@@ -48,20 +48,20 @@ public record DrillRecord(
 
     /// The duration of each restore phase; zero for phases that were not reached.
     public record Phases(
-            Duration fetch, Duration rebuild, Duration place, Duration start, Duration prove) {
+            Duration fetch, Duration rebuild, Duration install, Duration start, Duration verify) {
         /// Truncates to the stored precision, so that the total is the same after reading the
         /// record back.
         public Phases {
             fetch = fetch.truncatedTo(ChronoUnit.MILLIS);
             rebuild = rebuild.truncatedTo(ChronoUnit.MILLIS);
-            place = place.truncatedTo(ChronoUnit.MILLIS);
+            install = install.truncatedTo(ChronoUnit.MILLIS);
             start = start.truncatedTo(ChronoUnit.MILLIS);
-            prove = prove.truncatedTo(ChronoUnit.MILLIS);
+            verify = verify.truncatedTo(ChronoUnit.MILLIS);
         }
 
         /// Returns the recovery time.
         public Duration total() {
-            return fetch.plus(rebuild).plus(place).plus(start).plus(prove);
+            return fetch.plus(rebuild).plus(install).plus(start).plus(verify);
         }
 
         /// Returns the durations by their stored phase names.
@@ -69,9 +69,9 @@ public record DrillRecord(
             return Map.of(
                     "fetch", fetch.toMillis(),
                     "rebuild", rebuild.toMillis(),
-                    "install", place.toMillis(),
+                    "install", install.toMillis(),
                     "start", start.toMillis(),
-                    "verify", prove.toMillis());
+                    "verify", verify.toMillis());
         }
     }
 
@@ -92,8 +92,8 @@ public record DrillRecord(
         fields.put("keys", keys);
         fields.put("hashKv", hashKv);
         problem.ifPresent(text -> fields.put("problem", text));
-        var milliseconds = new TreeMap<String, Object>(took.millis());
-        milliseconds.put("compare", compared.toMillis());
+        var milliseconds = new TreeMap<String, Object>(phases.millis());
+        milliseconds.put("compare", compareTime.toMillis());
         fields.put("milliseconds", milliseconds);
         fields.put("storedBytes", storedBytes);
         fields.put("toolVersion", toolVersion);
@@ -103,32 +103,32 @@ public record DrillRecord(
 
     static DrillRecord read(JsonFields fields) throws DocumentException {
         ManifestFormat.checkFormat(fields, FORMAT);
-        var took = fields.object("milliseconds");
+        var phases = fields.object("milliseconds");
         return new DrillRecord(
-                fields.text("cluster"),
+                fields.string("cluster"),
                 fields.parsed("lineage", LineageId::new),
-                BackupId.parse(fields.text("base"))
+                BackupId.parse(fields.string("base"))
                         .orElseThrow(() -> new DocumentException("base is not a valid backup ID")),
                 fields.number("revision", 1),
-                fields.text("target"),
-                fields.text("etcdVersion"),
+                fields.string("target"),
+                fields.string("etcdVersion"),
                 (int) Math.min(fields.number("members", 1), Integer.MAX_VALUE),
                 fields.number("keys", 0),
                 fields.number("hashKv", 0),
-                fields.optionalText("problem"),
+                fields.optionalString("problem"),
                 new Phases(
-                        duration(took, "fetch"),
-                        duration(took, "rebuild"),
-                        duration(took, "install"),
-                        duration(took, "start"),
-                        duration(took, "verify")),
-                duration(took, "compare"),
+                        duration(phases, "fetch"),
+                        duration(phases, "rebuild"),
+                        duration(phases, "install"),
+                        duration(phases, "start"),
+                        duration(phases, "verify")),
+                duration(phases, "compare"),
                 fields.number("storedBytes", 0),
-                fields.text("toolVersion"),
+                fields.string("toolVersion"),
                 fields.time("at"));
     }
 
-    private static Duration duration(JsonFields took, String phase) throws DocumentException {
-        return Duration.ofMillis(took.number(phase, 0));
+    private static Duration duration(JsonFields phases, String phase) throws DocumentException {
+        return Duration.ofMillis(phases.number(phase, 0));
     }
 }

@@ -41,10 +41,10 @@ public final class DrillRecords {
 
     /// Returns the most recent drills signed by the trusted key, newest first.
     ///
-    /// @param most the maximum number to return
-    public List<DrillRecord> newest(VerifyingKey trusted, int most) throws IOException {
+    /// @param limit the maximum number to return
+    public List<DrillRecord> newest(VerifyingKey trusted, int limit) throws IOException {
         var keys = new ArrayList<ObjectKey>();
-        try (var objects = store.list(layout.proofs())) {
+        try (var objects = store.list(layout.verifications())) {
             objects.forEach(object -> {
                 if (layout.drillTime(object.key()).isPresent()) {
                     keys.add(object.key());
@@ -56,13 +56,13 @@ public final class DrillRecords {
                         .reversed());
         var drills = new ArrayList<DrillRecord>();
         for (var key : keys) {
-            if (drills.size() == most) {
+            if (drills.size() == limit) {
                 break;
             }
             try {
                 var json = SignedJson.read(SmallObject.read(store, key));
                 var drill = DrillRecord.read(json.fields());
-                if (json.signing().by(trusted) && layout.drill(drill).equals(key)) {
+                if (json.signatureStatus().isSignedBy(trusted) && layout.drill(drill).equals(key)) {
                     drills.add(drill);
                 }
             } catch (DocumentException | UnreadableException | NoSuchFileException unusable) {

@@ -19,7 +19,7 @@ public record Gap(LineageId lineage, long first, long last, String reason, Insta
 
     /// The reason for the revision just before the first segment after a change of store. The text
     /// is part of the repository format.
-    public static final String ELSEWHERE = "archived to a previous backup store";
+    public static final String PREVIOUS_STORE = "archived to a previous backup store";
 
     static final int FORMAT = 1;
 
@@ -32,7 +32,7 @@ public record Gap(LineageId lineage, long first, long last, String reason, Insta
 
     /// Returns whether the gap is expected and needs no warning.
     public boolean intended() {
-        return reason.equals(RETENTION) || reason.equals(ELSEWHERE);
+        return reason.equals(RETENTION) || reason.equals(PREVIOUS_STORE);
     }
 
     private boolean covers(Gap other) {
@@ -63,7 +63,7 @@ public record Gap(LineageId lineage, long first, long last, String reason, Insta
                     fields.parsed("lineage", LineageId::new),
                     fields.number("first", 1),
                     fields.number("last", 1),
-                    fields.text("reason"),
+                    fields.string("reason"),
                     fields.time("recordedAt"));
         } catch (IllegalArgumentException wrong) {
             throw new DocumentException("inconsistent fields: " + wrong.getMessage(), wrong);

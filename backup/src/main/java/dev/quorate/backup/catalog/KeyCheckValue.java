@@ -3,7 +3,7 @@ package dev.quorate.backup.catalog;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.backup.catalog.Manifest.Seal;
+import dev.quorate.backup.catalog.Manifest.Encryption;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.encryption.DecryptionException;
@@ -19,13 +19,13 @@ import java.util.Base64;
 /// Tests an identity against a small encrypted value in the manifest before the snapshot is
 /// downloaded.
 public record KeyCheckValue(Manifest manifest, String cluster) {
-    public static Seal create(AgeRecipients recipients, BackupId id) throws IOException {
-        var sealed = new ByteArrayOutputStream();
-        try (var out = recipients.seal(sealed)) {
+    public static Encryption create(AgeRecipients recipients, BackupId id) throws IOException {
+        var encrypted = new ByteArrayOutputStream();
+        try (var out = recipients.encrypt(encrypted)) {
             out.write(id.toString().getBytes(StandardCharsets.UTF_8));
         }
-        return new Seal(
-                recipients.texts(), Base64.getEncoder().encodeToString(sealed.toByteArray()));
+        return new Encryption(
+                recipients.texts(), Base64.getEncoder().encodeToString(encrypted.toByteArray()));
     }
 
     /// @throws OperatorException [Failure#WRONG_KEY] if no identity can decrypt the value,
@@ -42,13 +42,13 @@ public record KeyCheckValue(Manifest manifest, String cluster) {
                             + " recipients");
         }
         try {
-            var sealed = Base64.getDecoder().decode(encryption().canary());
-            var opened = identities.open(new ByteArrayInputStream(sealed)).readAllBytes();
-            if (!new String(opened, StandardCharsets.UTF_8).equals(manifest.id().toString())) {
-                throw damaged("it belongs to another backup");
+            var encrypted = Base64.getDecoder().decode(encryption().keyCheck());
+            var decrypted = identities.decrypt(new ByteArrayInputStream(encrypted)).readAllBytes();
+            if (!new String(decrypted, StandardCharsets.UTF_8).equals(manifest.id().toString())) {
+                throw corrupt("it belongs to another backup");
             }
-        } catch (DecryptionException closed) {
-            throw switch (closed.reason()) {
+        } catch (DecryptionException failure) {
+            throw switch (failure.reason()) {
                 case WRONG_IDENTITY ->
                         new OperatorException(
                                 Failure.WRONG_KEY,
@@ -58,25 +58,25 @@ public record KeyCheckValue(Manifest manifest, String cluster) {
                                 "Nothing was read or written.",
                                 "repeat the command with --identity FILE  # the private key of one"
                                         + " of these recipients",
-                                closed);
-                case DAMAGED -> damaged(String.valueOf(closed.getMessage()));
+                                failure);
+                case CORRUPT -> corrupt(String.valueOf(failure.getMessage()));
             };
         } catch (IllegalArgumentException noBase64) {
-            throw damaged("invalid base64");
+            throw corrupt("invalid base64");
         } catch (IOException e) {
             throw new UncheckedIOException("in-memory read failed", e);
         }
     }
 
-    private Seal encryption() {
-        return manifest.seal().orElseThrow();
+    private Encryption encryption() {
+        return manifest.encryption().orElseThrow();
     }
 
     private String recipients() {
         return String.join(", ", encryption().recipients());
     }
 
-    private OperatorException damaged(String why) {
+    private OperatorException corrupt(String why) {
         return new OperatorException(
                 Failure.MISMATCH,
                 ErrorCode.KEY_CHECK_DAMAGED,

@@ -45,15 +45,15 @@ public record LineageManifest(
         var parent = fields.optionalObject("parent");
         return new LineageManifest(
                 fields.parsed("lineage", LineageId::new),
-                fields.text("token"),
-                fields.text("clusterId"),
+                fields.string("token"),
+                fields.string("clusterId"),
                 parent.isEmpty() ? Optional.empty() : Optional.of(origin(parent.get())),
                 fields.time("openedAt"));
     }
 
     private static LineageOrigin origin(JsonFields parent) throws DocumentException {
         return new LineageOrigin(
-                parent.text("cluster"),
+                parent.string("cluster"),
                 parent.parsed("lineage", LineageId::new),
                 parent.number("forkRevision", 1));
     }

@@ -24,12 +24,12 @@ import java.util.UUID;
 public final class Lineages {
     private static final int RANDOM_LENGTH = 8;
 
-    private final List<LineageManifest> cards;
-    private final List<Unreadable> strange;
+    private final List<LineageManifest> manifests;
+    private final List<Unreadable> untrusted;
 
-    private Lineages(List<LineageManifest> cards, List<Unreadable> strange) {
-        this.cards = cards;
-        this.strange = strange;
+    private Lineages(List<LineageManifest> manifests, List<Unreadable> untrusted) {
+        this.manifests = manifests;
+        this.untrusted = untrusted;
     }
 
     /// @param trusted the key that must have signed a lineage manifest
@@ -39,42 +39,44 @@ public final class Lineages {
         try (var objects = store.list(layout.lineages())) {
             objects.forEach(object -> keys.add(object.key()));
         }
-        var cards = new ArrayList<LineageManifest>();
-        var strange = new ArrayList<Unreadable>();
+        var manifests = new ArrayList<LineageManifest>();
+        var untrusted = new ArrayList<Unreadable>();
         for (var key : keys) {
             try {
                 var json = SignedJson.read(SmallObject.read(store, key));
-                var card = LineageManifest.read(json.fields());
-                var problem = json.signing().problem("the lineage manifest", trusted);
+                var manifest = LineageManifest.read(json.fields());
+                var problem = json.signatureStatus().problem("the lineage manifest", trusted);
                 if (problem.isPresent()) {
-                    strange.add(new Unreadable(key, problem.get()));
-                } else if (!layout.lineage(card.lineage()).equals(key)) {
-                    strange.add(new Unreadable(key, "stored under the wrong name"));
+                    untrusted.add(new Unreadable(key, problem.get()));
+                } else if (!layout.lineage(manifest.lineage()).equals(key)) {
+                    untrusted.add(new Unreadable(key, "stored under the wrong name"));
                 } else {
-                    cards.add(card);
+                    manifests.add(manifest);
                 }
             } catch (DocumentException | UnreadableException unusable) {
-                strange.add(new Unreadable(key, "cannot be read: " + unusable.getMessage()));
+                untrusted.add(new Unreadable(key, "cannot be read: " + unusable.getMessage()));
             } catch (NoSuchFileException deleted) {
                 // Deleted after it was listed.
             }
         }
-        return new Lineages(cards, strange);
+        return new Lineages(manifests, untrusted);
     }
 
     /// Returns the untrusted or invalid objects among the lineage manifests.
-    public List<Unreadable> strange() {
-        return List.copyOf(strange);
+    public List<Unreadable> untrusted() {
+        return List.copyOf(untrusted);
     }
 
     /// Returns all trusted lineage manifests.
-    public List<LineageManifest> cards() {
-        return List.copyOf(cards);
+    public List<LineageManifest> manifests() {
+        return List.copyOf(manifests);
     }
 
     /// Returns the manifest of a lineage, or empty if it is missing or invalid.
-    public Optional<LineageManifest> card(LineageId lineage) {
-        return cards.stream().filter(card -> card.lineage().equals(lineage)).findFirst();
+    public Optional<LineageManifest> manifest(LineageId lineage) {
+        return manifests.stream()
+                .filter(manifest -> manifest.lineage().equals(lineage))
+                .findFirst();
     }
 
     /// Returns the lineage that the cluster currently writes to.
@@ -86,8 +88,8 @@ public final class Lineages {
         while (seen.add(at)) {
             var here = at;
             at =
-                    cards.stream()
-                            .filter(card -> continues(card, here))
+                    manifests.stream()
+                            .filter(manifest -> continues(manifest, here))
                             .min(
                                     Comparator.comparing(LineageManifest::openedAt)
                                             .thenComparing(LineageManifest::lineage))
@@ -97,9 +99,9 @@ public final class Lineages {
         return at;
     }
 
-    private static boolean continues(LineageManifest card, LineageId parent) {
-        return card.origin().map(origin -> origin.lineage().equals(parent)).orElse(false)
-                && card.lineage().text().startsWith(parent.clusterId());
+    private static boolean continues(LineageManifest manifest, LineageId parent) {
+        return manifest.origin().map(origin -> origin.lineage().equals(parent)).orElse(false)
+                && manifest.lineage().text().startsWith(parent.clusterId());
     }
 
     /// Returns a new lineage ID for a cluster that has the same ID but a different history.

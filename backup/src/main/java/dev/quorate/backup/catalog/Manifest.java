@@ -23,7 +23,7 @@ import java.util.Optional;
 /// @param hashKv the HashKV at `revision` and `compactRevision`, unsigned as etcdctl prints it
 /// @param raw the digest of the file as etcd streams it, including the 32-byte trailer
 /// @param stored the digest of `data.zst`, or of `data.zst.age` if encrypted
-/// @param seal the encryption settings; empty if the backup is not encrypted
+/// @param encryption the encryption settings; empty if the backup is not encrypted
 /// @param toolVersion the Quorate version that took the backup
 /// @param takenAt when the snapshot was requested; it contains all writes acknowledged earlier
 /// @param verifiedAt when the `checksum` and `structure` checks passed, before publication
@@ -43,7 +43,7 @@ public record Manifest(
         long hashKv,
         ContentDigest raw,
         ContentDigest stored,
-        Optional<Seal> seal,
+        Optional<Encryption> encryption,
         Auth auth,
         String toolVersion,
         Instant takenAt,
@@ -68,10 +68,10 @@ public record Manifest(
     /// The encryption settings of a backup.
     ///
     /// @param recipients the age recipients, in spec order
-    /// @param canary the backup ID encrypted for the same recipients, in base64; see
+    /// @param keyCheck the backup ID encrypted for the same recipients, in base64; see
     ///   [KeyCheckValue]
-    public record Seal(List<String> recipients, String canary) {
-        public Seal {
+    public record Encryption(List<String> recipients, String keyCheck) {
+        public Encryption {
             recipients = List.copyOf(recipients);
         }
     }

@@ -1,7 +1,7 @@
 package dev.quorate.backup.catalog;
 
 import dev.quorate.backup.catalog.Manifest.Auth;
-import dev.quorate.backup.catalog.Manifest.Seal;
+import dev.quorate.backup.catalog.Manifest.Encryption;
 import dev.quorate.backup.catalog.Manifest.Source;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.JsonFields;
@@ -44,14 +44,14 @@ public final class ManifestFormat {
         fields.put("raw", digest(manifest.raw()));
         fields.put("stored", digest(manifest.stored()));
         fields.put("compression", COMPRESSION);
-        manifest.seal()
-                .ifPresent(seal ->
+        manifest.encryption()
+                .ifPresent(encryption ->
                         fields.put(
                                 "encryption",
                                 Map.of(
                                         "format", ENCRYPTION,
-                                        "recipients", seal.recipients(),
-                                        "keyCheck", seal.canary())));
+                                        "recipients", encryption.recipients(),
+                                        "keyCheck", encryption.keyCheck())));
         fields.put(
                 "auth",
                 Map.of(
@@ -66,23 +66,23 @@ public final class ManifestFormat {
 
     static Manifest read(JsonFields fields) throws DocumentException {
         checkFormat(fields, Manifest.FORMAT);
-        if (!fields.text("compression").equals(COMPRESSION)) {
+        if (!fields.string("compression").equals(COMPRESSION)) {
             throw new DocumentException(
-                    "unsupported compression '%s'".formatted(fields.text("compression")));
+                    "unsupported compression '%s'".formatted(fields.string("compression")));
         }
         var source = fields.object("source");
         var auth = fields.object("auth");
         try {
             var manifest =
                     new Manifest(
-                            fields.text("cluster"),
-                            fields.text("clusterUid"),
+                            fields.string("cluster"),
+                            fields.string("clusterUid"),
                             fields.parsed("lineage", LineageId::new),
-                            fields.text("clusterId"),
-                            fields.text("etcdVersion"),
-                            fields.text("storageVersion"),
+                            fields.string("clusterId"),
+                            fields.string("etcdVersion"),
+                            fields.string("storageVersion"),
                             new Source(
-                                    source.text("name"),
+                                    source.string("name"),
                                     source.parsed("member", MemberId::parse),
                                     source.number("barrierRevision", 0)),
                             fields.number("revision", 1),
@@ -91,16 +91,16 @@ public final class ManifestFormat {
                             fields.number("hashKv", 0),
                             digest(fields.object("raw")),
                             digest(fields.object("stored")),
-                            seal(fields),
-                            new Auth(auth.truth("enabled"), auth.number("revision", 0)),
-                            fields.text("toolVersion"),
+                            encryption(fields),
+                            new Auth(auth.bool("enabled"), auth.number("revision", 0)),
+                            fields.string("toolVersion"),
                             fields.time("takenAt"),
                             fields.time("verifiedAt"),
-                            fields.texts("suspicions"));
-            if (!manifest.id().toString().equals(fields.text("id"))) {
+                            fields.strings("suspicions"));
+            if (!manifest.id().toString().equals(fields.string("id"))) {
                 throw new DocumentException(
                         "id is %s, but takenAt and revision give %s"
-                                .formatted(fields.text("id"), manifest.id()));
+                                .formatted(fields.string("id"), manifest.id()));
             }
             return manifest;
         } catch (IllegalArgumentException wrong) {
@@ -108,17 +108,19 @@ public final class ManifestFormat {
         }
     }
 
-    private static Optional<Seal> seal(JsonFields fields) throws DocumentException {
+    private static Optional<Encryption> encryption(JsonFields fields) throws DocumentException {
         var encryption = fields.optionalObject("encryption");
         if (encryption.isEmpty()) {
             return Optional.empty();
         }
-        var format = encryption.get().text("format");
+        var format = encryption.get().string("format");
         if (!format.equals(ENCRYPTION)) {
             throw new DocumentException("unsupported encryption format '%s'".formatted(format));
         }
         return Optional.of(
-                new Seal(encryption.get().texts("recipients"), encryption.get().text("keyCheck")));
+                new Encryption(
+                        encryption.get().strings("recipients"),
+                        encryption.get().string("keyCheck")));
     }
 
     /// @param newest the newest supported format version

@@ -13,10 +13,10 @@ import java.util.Optional;
 public record RepositoryLayout(String cluster) {
     static final String MANIFEST = "manifest.json";
     static final String DATA = "data.zst";
-    static final String SEALED_DATA = "data.zst.age";
+    static final String ENCRYPTED_DATA = "data.zst.age";
     public static final String HOLD = "hold.json";
 
-    public ObjectKey card() {
+    public ObjectKey clusterManifest() {
         return key("cluster.json");
     }
 
@@ -36,12 +36,12 @@ public record RepositoryLayout(String cluster) {
         return cluster + "/snapshots/";
     }
 
-    public String proofs() {
+    public String verifications() {
         return cluster + "/verifications/";
     }
 
-    public String proofs(LineageId lineage, BackupId id) {
-        return "%s%s/%s/".formatted(proofs(), lineage, id.folder());
+    public String verifications(LineageId lineage, BackupId id) {
+        return "%s%s/%s/".formatted(verifications(), lineage, id.folder());
     }
 
     public ObjectKey manifest(LineageId lineage, BackupId id) {
@@ -49,25 +49,25 @@ public record RepositoryLayout(String cluster) {
     }
 
     public ObjectKey data(Manifest manifest) {
-        return data(manifest.lineage(), manifest.id(), manifest.seal().isPresent());
+        return data(manifest.lineage(), manifest.id(), manifest.encryption().isPresent());
     }
 
-    public ObjectKey data(LineageId lineage, BackupId id, boolean sealed) {
-        return part(lineage, id, sealed ? SEALED_DATA : DATA);
+    public ObjectKey data(LineageId lineage, BackupId id, boolean encrypted) {
+        return part(lineage, id, encrypted ? ENCRYPTED_DATA : DATA);
     }
 
     public ObjectKey part(LineageId lineage, BackupId id, String name) {
         return key("snapshots/%s/%s/%s".formatted(lineage, id.folder(), name));
     }
 
-    public ObjectKey proof(VerificationRecord proof) {
+    public ObjectKey verification(VerificationRecord verification) {
 
         return new ObjectKey(
                 "%s%s-%s.json"
                         .formatted(
-                                proofs(proof.lineage(), proof.id()),
-                                proof.level().text(),
-                                BackupId.stamp(proof.at())));
+                                verifications(verification.lineage(), verification.id()),
+                                verification.level().text(),
+                                BackupId.stamp(verification.at())));
     }
 
     /// Returns the key of a drill record, which is stored alongside the verification records.
@@ -77,10 +77,10 @@ public record RepositoryLayout(String cluster) {
                         .formatted(drill.lineage(), BackupId.stamp(drill.at())));
     }
 
-    /// Returns the sortable time part of a key under [#proofs], or empty if the key is not a drill
-    /// record.
+    /// Returns the sortable time part of a key under [#verifications], or empty if the key is not a
+    /// drill record.
     Optional<String> drillTime(ObjectKey key) {
-        var parts = key.text().substring(proofs().length()).split("/", -1);
+        var parts = key.text().substring(verifications().length()).split("/", -1);
         return parts.length == 3 && LineageId.valid(parts[0]) && parts[1].equals("drills")
                 ? Optional.of(parts[2])
                 : Optional.empty();
@@ -108,16 +108,16 @@ public record RepositoryLayout(String cluster) {
     }
 
     /// Parses a key under [#log]. Returns empty if the key is not a segment.
-    public static Optional<SegmentPlace> segmentPlace(ObjectKey key, String folder) {
+    public static Optional<SegmentLocation> parseSegmentKey(ObjectKey key, String folder) {
         var parts = key.text().substring(folder.length()).split("/", -1);
         if (parts.length != 2 || !LineageId.valid(parts[0])) {
             return Optional.empty();
         }
         return SegmentName.parse(parts[1])
-                .map(name -> new SegmentPlace(new LineageId(parts[0]), name));
+                .map(name -> new SegmentLocation(new LineageId(parts[0]), name));
     }
 
-    public record SegmentPlace(LineageId lineage, SegmentName name) {}
+    public record SegmentLocation(LineageId lineage, SegmentName name) {}
 
     private ObjectKey key(String path) {
         return new ObjectKey(cluster + "/" + path);
@@ -126,16 +126,16 @@ public record RepositoryLayout(String cluster) {
     /// The location of an object in a backup's folder.
     ///
     /// @param name the object name within the folder
-    public record Place(LineageId lineage, BackupId id, String name) {}
+    public record BackupObject(LineageId lineage, BackupId id, String name) {}
 
-    /// Parses a key under [#snapshots] or [#proofs]. Returns empty if the key is not in a backup's
-    /// folder.
-    public static Optional<Place> place(ObjectKey key, String folder) {
+    /// Parses a key under [#snapshots] or [#verifications]. Returns empty if the key is not in a
+    /// backup's folder.
+    public static Optional<BackupObject> parseBackupKey(ObjectKey key, String folder) {
         var parts = key.text().substring(folder.length()).split("/", -1);
         if (parts.length != 3 || !LineageId.valid(parts[0])) {
             return Optional.empty();
         }
         return BackupId.ofFolder(parts[1])
-                .map(id -> new Place(new LineageId(parts[0]), id, parts[2]));
+                .map(id -> new BackupObject(new LineageId(parts[0]), id, parts[2]));
     }
 }

@@ -16,9 +16,9 @@ import java.util.Optional;
 
 /// The result of reading a backup's `hold.json`.
 ///
-/// @param counts whether the hold protects the backup
+/// @param effective whether the hold protects the backup
 /// @param problem why the hold is untrusted or invalid, if it is
-public record RetentionHold(boolean counts, Optional<String> problem) {
+public record RetentionHold(boolean effective, Optional<String> problem) {
     static final RetentionHold NONE = new RetentionHold(false, Optional.empty());
 
     /// Ignores a hold only if another key validly signed it. A hold with any other defect may be a
@@ -29,27 +29,27 @@ public record RetentionHold(boolean counts, Optional<String> problem) {
             BackupStore store, ObjectKey key, BackupId id, VerifyingKey owner) throws IOException {
         try {
             var json = SignedJson.read(SmallObject.read(store, key));
-            var strange = json.signing().problem("the hold", owner);
-            if (strange.isPresent()) {
-                return json.signing() instanceof SignatureStatus.Signed
+            var untrusted = json.signatureStatus().problem("the hold", owner);
+            if (untrusted.isPresent()) {
+                return json.signatureStatus() instanceof SignatureStatus.Signed
                         ? new RetentionHold(
-                                false, strange.map(why -> why + "; the hold is ignored"))
-                        : doubtful(strange.get());
+                                false, untrusted.map(why -> why + "; the hold is ignored"))
+                        : invalidButEffective(untrusted.get());
             }
-            var held = json.fields().text("id");
+            var held = json.fields().string("id");
             return held.equals(id.toString())
                     ? new RetentionHold(true, Optional.empty())
-                    : doubtful(
+                    : invalidButEffective(
                             "stored under the wrong name: it is the hold of backup %s"
                                     .formatted(held));
         } catch (NoSuchFileException released) {
             return NONE;
         } catch (DocumentException | UnreadableException damaged) {
-            return doubtful("cannot be read: " + damaged.getMessage());
+            return invalidButEffective("cannot be read: " + damaged.getMessage());
         }
     }
 
-    private static RetentionHold doubtful(String problem) {
+    private static RetentionHold invalidButEffective(String problem) {
         return new RetentionHold(
                 true, Optional.of(problem + "; the backup is still treated as held"));
     }

@@ -31,7 +31,9 @@ public record UntrustedRecords(BackupStore store, RepositoryLayout layout, Verif
         }
         try {
             return keys.stream()
-                    .gather(Gatherers.mapConcurrent(CatalogReader.READS_AT_ONCE, this::strange))
+                    .gather(
+                            Gatherers.mapConcurrent(
+                                    CatalogReader.READ_CONCURRENCY, this::untrusted))
                     .flatMap(Optional::stream)
                     .toList();
         } catch (UncheckedIOException failed) {
@@ -39,7 +41,7 @@ public record UntrustedRecords(BackupStore store, RepositoryLayout layout, Verif
         }
     }
 
-    private Optional<Unreadable> strange(ObjectKey key) {
+    private Optional<Unreadable> untrusted(ObjectKey key) {
         try {
             return problem(key).map(why -> new Unreadable(key, why + "; the record is ignored"));
         } catch (IOException failed) {
@@ -48,16 +50,16 @@ public record UntrustedRecords(BackupStore store, RepositoryLayout layout, Verif
     }
 
     private boolean wouldBeRead(ObjectKey key) {
-        return RepositoryLayout.place(key, layout.proofs()).isPresent()
+        return RepositoryLayout.parseBackupKey(key, layout.verifications()).isPresent()
                 || layout.drillTime(key).isPresent();
     }
 
     private Optional<String> problem(ObjectKey key) throws IOException {
         try {
             var json = SignedJson.read(SmallObject.read(store, key));
-            var stranger = json.signing().problem("the record", trusted);
-            return stranger.isPresent() || inItsPlace(key, json.fields())
-                    ? stranger
+            var signatureProblem = json.signatureStatus().problem("the record", trusted);
+            return signatureProblem.isPresent() || matchesName(key, json.fields())
+                    ? signatureProblem
                     : Optional.of("validly signed, but stored under the wrong name");
         } catch (NoSuchFileException | UnreadableException removedOrInColdStorage) {
             return Optional.empty();
@@ -66,12 +68,12 @@ public record UntrustedRecords(BackupStore store, RepositoryLayout layout, Verif
         }
     }
 
-    private boolean inItsPlace(ObjectKey key, JsonFields fields) {
+    private boolean matchesName(ObjectKey key, JsonFields fields) {
         try {
             return layout.drillTime(key).isPresent()
                     ? layout.drill(DrillRecord.read(fields)).equals(key)
-                    : layout.proof(VerificationRecord.read(fields)).equals(key);
-        } catch (DocumentException ofANewerQuorate) {
+                    : layout.verification(VerificationRecord.read(fields)).equals(key);
+        } catch (DocumentException newerFormat) {
             return true;
         }
     }

@@ -34,7 +34,7 @@ public sealed interface VerificationEvidence {
     /// @param revision the restored revision, at or after the snapshot's
     /// @param keys the number of keys compared
     /// @param millis the time from the start of the download to the first successful read
-    record Drilled(String etcdVersion, long revision, long keys, long millis)
+    record Restored(String etcdVersion, long revision, long keys, long millis)
             implements VerificationEvidence {}
 
     static Map<String, Object> fields(VerificationEvidence evidence) {
@@ -46,7 +46,7 @@ public sealed interface VerificationEvidence {
                 fields.put("compactRevision", compactRevision);
                 fields.put("sampledAt", sampledAt.toString());
             }
-            case Drilled(var etcdVersion, var revision, var keys, var millis) -> {
+            case Restored(var etcdVersion, var revision, var keys, var millis) -> {
                 fields.put("etcdVersion", etcdVersion);
                 fields.put("revision", revision);
                 fields.put("keys", keys);
@@ -62,11 +62,11 @@ public sealed interface VerificationEvidence {
             return Optional.empty();
         }
         return switch (level) {
-            case HASHKV, DAMAGED -> Optional.of(sampled(fields.get()));
+            case HASHKV, CORRUPT -> Optional.of(sampled(fields.get()));
             case RESTORED ->
                     Optional.of(
-                            new Drilled(
-                                    fields.get().text("etcdVersion"),
+                            new Restored(
+                                    fields.get().string("etcdVersion"),
                                     fields.get().number("revision", 1),
                                     fields.get().number("keys", 0),
                                     fields.get().number("millis", 0)));
@@ -76,7 +76,7 @@ public sealed interface VerificationEvidence {
 
     private static Sampled sampled(JsonFields fields) throws DocumentException {
         var members = new ArrayList<MemberId>();
-        for (var text : fields.texts("members")) {
+        for (var text : fields.strings("members")) {
             try {
                 members.add(MemberId.parse(text));
             } catch (IllegalArgumentException wrong) {

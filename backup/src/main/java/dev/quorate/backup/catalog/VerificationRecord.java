@@ -43,8 +43,8 @@ public record VerificationRecord(
     }
 
     /// Returns whether this record reports a HashKV mismatch with cluster members.
-    boolean contradicts() {
-        return level == VerificationLevel.DAMAGED && evidence.isPresent();
+    boolean reportsMismatch() {
+        return level == VerificationLevel.CORRUPT && evidence.isPresent();
     }
 
     public Map<String, Object> fields() {
@@ -67,14 +67,14 @@ public record VerificationRecord(
         long bytes = stored.number("bytes", 0);
         var level = fields.parsed("level", VerificationLevel::parse);
         return new VerificationRecord(
-                BackupId.parse(fields.text("id"))
+                BackupId.parse(fields.string("id"))
                         .orElseThrow(() -> new DocumentException("id is not a valid backup ID")),
                 fields.parsed("lineage", LineageId::new),
                 stored.parsed("sha256", sha256 -> new ContentDigest(sha256, bytes)),
                 level,
-                fields.optionalText("problem"),
+                fields.optionalString("problem"),
                 VerificationEvidence.read(level, fields.optionalObject("evidence")),
-                fields.text("toolVersion"),
+                fields.string("toolVersion"),
                 fields.time("at"));
     }
 }

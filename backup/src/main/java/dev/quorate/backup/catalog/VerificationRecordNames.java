@@ -10,9 +10,9 @@ import java.util.List;
 /// The listed keys of one backup's verification records. Each name contains the level and time, so
 /// only the records that determine the backup's level have to be read.
 final class VerificationRecordNames {
-    private static final List<VerificationLevel> TELLING =
+    private static final List<VerificationLevel> DECISIVE_LEVELS =
             List.of(
-                    VerificationLevel.DAMAGED,
+                    VerificationLevel.CORRUPT,
                     VerificationLevel.STRUCTURE,
                     VerificationLevel.HASHKV,
                     VerificationLevel.RESTORED);
@@ -26,16 +26,16 @@ final class VerificationRecordNames {
     /// Returns lists of keys, newest first: one of all records, and one for each level that a
     /// weaker verification does not override. The caller uses the first trusted record of each
     /// list, so a planted record cannot hide a real one.
-    List<List<ObjectKey>> rows() {
-        var rows = new ArrayList<List<ObjectKey>>();
-        rows.add(newestFirst(""));
-        TELLING.forEach(level -> rows.add(newestFirst(level.text() + "-")));
-        return rows;
+    List<List<ObjectKey>> candidates() {
+        var candidates = new ArrayList<List<ObjectKey>>();
+        candidates.add(newestFirst(""));
+        DECISIVE_LEVELS.forEach(level -> candidates.add(newestFirst(level.text() + "-")));
+        return candidates;
     }
 
-    private List<ObjectKey> newestFirst(String beginning) {
+    private List<ObjectKey> newestFirst(String prefix) {
         return keys.stream()
-                .filter(key -> name(key).startsWith(beginning))
+                .filter(key -> name(key).startsWith(prefix))
                 .sorted(Comparator.comparing(VerificationRecordNames::time).reversed())
                 .toList();
     }

@@ -97,7 +97,7 @@ public final class AgeIdentities {
     ///
     /// @throws DecryptionException if no identity matches or the header is corrupt; reads also
     ///   throw it for corrupt data
-    public InputStream open(InputStream encrypted) throws IOException {
+    public InputStream decrypt(InputStream encrypted) throws IOException {
         try {
             var decrypted =
                     new StandardDecryptingChannelFactory()
@@ -116,7 +116,7 @@ public final class AgeIdentities {
 
     private static DecryptionException corrupt(Exception cause) {
         return new DecryptionException(
-                DecryptionException.Reason.DAMAGED,
+                DecryptionException.Reason.CORRUPT,
                 "the encrypted data is corrupt: " + cause.getMessage(),
                 cause);
     }

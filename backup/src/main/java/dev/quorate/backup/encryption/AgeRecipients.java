@@ -34,7 +34,7 @@ public record AgeRecipients(List<String> texts) {
     /// sink open.
     ///
     /// @throws OperatorException if a recipient is invalid
-    public OutputStream seal(OutputStream sink) throws IOException {
+    public OutputStream encrypt(OutputStream sink) throws IOException {
         var writers = writers();
         if (writers.isEmpty()) {
             throw new IllegalStateException("cannot encrypt without recipients");

@@ -13,7 +13,7 @@ public final class DecryptionException extends IOException {
         /// The data is encrypted for other recipients.
         WRONG_IDENTITY,
         /// The data is corrupt or was modified.
-        DAMAGED
+        CORRUPT
     }
 
     DecryptionException(Reason reason, String message, Throwable cause) {

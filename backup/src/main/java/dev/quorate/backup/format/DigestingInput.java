@@ -31,7 +31,7 @@ public final class DigestingInput extends FilterInputStream {
         if (read > 0) {
             digest.update(buffer, offset, read);
             bytes += read;
-            listener.moved(read);
+            listener.transferred(read);
         }
         return read;
     }

@@ -12,28 +12,28 @@ import java.util.function.Function;
 
 /// Provides typed access to the fields of a JSON object.
 ///
-/// @param place the path of the object in its document; empty, or ending with a dot
-public record JsonFields(Map<String, ?> values, String place) {
+/// @param path the path of the object in its document; empty, or ending with a dot
+public record JsonFields(Map<String, ?> values, String path) {
     JsonFields(Map<String, ?> values) {
         this(values, "");
     }
 
-    public String text(String name) throws DocumentException {
+    public String string(String name) throws DocumentException {
         return as(name, String.class, "a string");
     }
 
-    public Optional<String> optionalText(String name) throws DocumentException {
-        return values.get(name) == null ? Optional.empty() : Optional.of(text(name));
+    public Optional<String> optionalString(String name) throws DocumentException {
+        return values.get(name) == null ? Optional.empty() : Optional.of(string(name));
     }
 
     /// @param parser throws [IllegalArgumentException] for invalid input
     public <T> T parsed(String name, Function<String, T> parser) throws DocumentException {
-        var text = text(name);
+        var string = string(name);
         try {
-            return parser.apply(text);
-        } catch (IllegalArgumentException | DateTimeException wrong) {
+            return parser.apply(string);
+        } catch (IllegalArgumentException | DateTimeException invalid) {
             throw new DocumentException(
-                    "%s%s is invalid: %s".formatted(place, name, wrong.getMessage()), wrong);
+                    "%s%s is invalid: %s".formatted(path, name, invalid.getMessage()), invalid);
         }
     }
 
@@ -41,16 +41,16 @@ public record JsonFields(Map<String, ?> values, String place) {
         return parsed(name, Instant::parse);
     }
 
-    public boolean truth(String name) throws DocumentException {
+    public boolean bool(String name) throws DocumentException {
         return as(name, Boolean.class, "a boolean");
     }
 
-    /// Returns an integer field that must be at least `least`.
-    public long number(String name, long least) throws DocumentException {
+    /// Returns an integer field that must be at least `min`.
+    public long number(String name, long min) throws DocumentException {
         var number = as(name, Number.class, "a number").longValue();
-        if (number < least) {
+        if (number < min) {
             throw new DocumentException(
-                    "%s%s is %d, but must be at least %d".formatted(place, name, number, least));
+                    "%s%s is %d, but must be at least %d".formatted(path, name, number, min));
         }
         return number;
     }
@@ -71,38 +71,38 @@ public record JsonFields(Map<String, ?> values, String place) {
         return objects;
     }
 
-    public List<String> texts(String name) throws DocumentException {
-        var texts = new ArrayList<String>();
+    public List<String> strings(String name) throws DocumentException {
+        var strings = new ArrayList<String>();
         for (Object element : as(name, List.class, "a list")) {
-            if (!(element instanceof String text)) {
-                throw wrong(name, "a list of strings");
+            if (!(element instanceof String string)) {
+                throw invalid(name, "a list of strings");
             }
-            texts.add(text);
+            strings.add(string);
         }
-        return texts;
+        return strings;
     }
 
     private JsonFields fields(String name, @Nullable Object value) throws DocumentException {
         if (value instanceof Map<?, ?> map) {
             @SuppressWarnings("unchecked") // JSON keys are always strings
             var inner = (Map<String, ?>) map;
-            return new JsonFields(inner, place + name + ".");
+            return new JsonFields(inner, path + name + ".");
         }
-        throw wrong(name, "an object");
+        throw invalid(name, "an object");
     }
 
-    private <T> T as(String name, Class<T> type, String what) throws DocumentException {
+    private <T> T as(String name, Class<T> type, String expected) throws DocumentException {
         var value = values.get(name);
         if (!type.isInstance(value)) {
-            throw wrong(name, what);
+            throw invalid(name, expected);
         }
         return type.cast(value);
     }
 
-    private DocumentException wrong(String name, String what) {
+    private DocumentException invalid(String name, String expected) {
         return new DocumentException(
                 values.get(name) == null
-                        ? "%s%s is missing".formatted(place, name)
-                        : "%s%s is not %s".formatted(place, name, what));
+                        ? "%s%s is missing".formatted(path, name)
+                        : "%s%s is not %s".formatted(path, name, expected));
     }
 }

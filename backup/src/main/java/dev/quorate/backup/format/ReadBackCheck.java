@@ -28,36 +28,36 @@ public record ReadBackCheck(long bytes, long crc32c) {
     /// Checks an encrypted object without decrypting it.
     ///
     /// @return the problem, if any
-    public Optional<String> sealed(BackupStore store, ObjectKey key, TransferListener listener)
-            throws IOException {
+    public Optional<String> checkEncrypted(
+            BackupStore store, ObjectKey key, TransferListener listener) throws IOException {
         return read(store, key, listener, stored -> stored);
     }
 
     /// Checks a compressed object and decompresses it, which also verifies the zstd checksum.
     ///
-    /// @param unpackedBytes the uncompressed size, which limits decompression of a malicious object
+    /// @param rawBytes the uncompressed size, which limits decompression of a malicious object
     /// @return the problem, if any
-    public Optional<String> packed(
-            BackupStore store, ObjectKey key, long unpackedBytes, TransferListener listener)
+    public Optional<String> checkCompressed(
+            BackupStore store, ObjectKey key, long rawBytes, TransferListener listener)
             throws IOException {
         return read(
                 store,
                 key,
                 listener,
-                stored -> ByteStreams.limit(new ZstdInputStream(stored), unpackedBytes + 1));
+                stored -> ByteStreams.limit(new ZstdInputStream(stored), rawBytes + 1));
     }
 
     private Optional<String> read(
-            BackupStore store, ObjectKey key, TransferListener listener, Unpacking unpacking)
+            BackupStore store, ObjectKey key, TransferListener listener, Decoder decoder)
             throws IOException {
         try (var stored =
                         new CheckedInputStream(
                                 ByteStreams.limit(StoredInput.open(store, key, 0), bytes + 1),
                                 new CRC32C());
-                var content = unpacking.of(stored)) {
+                var content = decoder.of(stored)) {
             var buffer = new byte[READ_BYTES];
             for (int read = content.read(buffer); read >= 0; read = content.read(buffer)) {
-                listener.moved(read);
+                listener.transferred(read);
             }
             return stored.getChecksum().getValue() == crc32c
                     ? Optional.empty()
@@ -71,7 +71,7 @@ public record ReadBackCheck(long bytes, long crc32c) {
         }
     }
 
-    private interface Unpacking {
+    private interface Decoder {
         InputStream of(InputStream stored) throws IOException;
     }
 }

@@ -30,18 +30,18 @@ public record ScratchDirectory(Path directory) {
     /// Processes in other PID namespaces are not visible, so their files are deleted by age. A file
     /// is read soon after it is written, and deleting it does not affect a process that has it
     /// open.
-    private static final Duration UNSEEN_MAX = Duration.ofHours(1);
+    private static final Duration FOREIGN_FILE_MAX_AGE = Duration.ofHours(1);
 
     /// Creates the directory if necessary and deletes the files of processes that have exited.
     public static ScratchDirectory at(Path directory) throws IOException {
         var scratch = new ScratchDirectory(DurableFiles.directory(directory));
-        scratch.sweep();
+        scratch.deleteAbandoned();
         return scratch;
     }
 
     /// Returns an unused path. The caller creates and deletes the file. Cleanup also covers the
     /// same name with the suffix `.partial`.
-    public Path file() {
+    public Path newFile() {
         var pid = ProcessHandle.current().pid();
         var start = ProcessStart.of(pid).orElseThrow();
         return directory.resolve(
@@ -59,7 +59,7 @@ public record ScratchDirectory(Path directory) {
     }
 
     /// @throws OperatorException if less than `bytes` is free
-    public void require(long bytes) throws IOException {
+    public void requireSpace(long bytes) throws IOException {
         long free = Files.getFileStore(directory).getUsableSpace();
         if (free < bytes) {
             throw new OperatorException(
@@ -73,24 +73,24 @@ public record ScratchDirectory(Path directory) {
         }
     }
 
-    private void sweep() throws IOException {
+    private void deleteAbandoned() throws IOException {
         try (var files = Files.list(directory)) {
-            for (var file : files.toList()) {
-                var name = NAME.matcher(file.getFileName().toString());
-                if (name.matches() && abandoned(file, name)) {
-                    Files.deleteIfExists(file);
+            for (var newFile : files.toList()) {
+                var name = NAME.matcher(newFile.getFileName().toString());
+                if (name.matches() && abandoned(newFile, name)) {
+                    Files.deleteIfExists(newFile);
                 }
             }
         }
     }
 
-    private static boolean abandoned(Path file, Matcher name) throws IOException {
+    private static boolean abandoned(Path newFile, Matcher name) throws IOException {
         if (namespace().equals(name.group(3))) {
             return !alive(Long.parseLong(name.group(1)), Long.parseLong(name.group(2)));
         }
         try {
-            var written = Files.getLastModifiedTime(file).toInstant();
-            return written.plus(UNSEEN_MAX).isBefore(Instant.now());
+            var written = Files.getLastModifiedTime(newFile).toInstant();
+            return written.plus(FOREIGN_FILE_MAX_AGE).isBefore(Instant.now());
         } catch (NoSuchFileException _) {
             return false;
         }

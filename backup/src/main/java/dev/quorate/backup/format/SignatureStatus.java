@@ -12,26 +12,27 @@ public sealed interface SignatureStatus {
     record Unsigned() implements SignatureStatus {}
 
     /// The document has a signature that does not match its content.
-    record Forged(String reason) implements SignatureStatus {}
+    record Invalid(String reason) implements SignatureStatus {}
 
     /// Returns whether the document has a valid signature by this key.
-    default boolean by(VerifyingKey key) {
+    default boolean isSignedBy(VerifyingKey key) {
         return this instanceof Signed(var signer) && signer.equals(key);
     }
 
     /// Explains why the document is not trusted. Returns empty if the trusted key signed it.
     ///
-    /// @param what the subject of the message, such as `the manifest`
-    default Optional<String> problem(String what, VerifyingKey trusted) {
+    /// @param subject the subject of the message, such as `the manifest`
+    default Optional<String> problem(String subject, VerifyingKey trusted) {
         return switch (this) {
             case Signed(var signer) when signer.equals(trusted) -> Optional.empty();
             case Signed(var signer) ->
                     Optional.of(
                             "%s is signed by another key: %s, expected %s"
-                                    .formatted(what, signer.fingerprint(), trusted.fingerprint()));
-            case Unsigned _ -> Optional.of(what + " is not signed");
-            case Forged(var reason) ->
-                    Optional.of("%s has an invalid signature: %s".formatted(what, reason));
+                                    .formatted(
+                                            subject, signer.fingerprint(), trusted.fingerprint()));
+            case Unsigned _ -> Optional.of(subject + " is not signed");
+            case Invalid(var reason) ->
+                    Optional.of("%s has an invalid signature: %s".formatted(subject, reason));
         };
     }
 }

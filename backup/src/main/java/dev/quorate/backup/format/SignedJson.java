@@ -10,7 +10,7 @@ import java.util.TreeMap;
 /// A stored JSON document and the status of its signature. The field `signature` is an Ed25519
 /// signature over the canonical form of all other fields, including `signer` and any fields that
 /// this version does not know.
-public record SignedJson(JsonFields fields, SignatureStatus signing) {
+public record SignedJson(JsonFields fields, SignatureStatus signatureStatus) {
     private static final String SIGNATURE = "signature";
     private static final String SIGNER = "signer";
 
@@ -37,20 +37,20 @@ public record SignedJson(JsonFields fields, SignatureStatus signing) {
 
     private static SignatureStatus check(JsonFields fields, Object signature) {
         if (!(signature instanceof String text)) {
-            return new SignatureStatus.Forged("signature is not a string");
+            return new SignatureStatus.Invalid("signature is not a string");
         }
         try {
             var key = fields.object(SIGNER).parsed("publicKey", VerifyingKey::parse);
-            if (!key.fingerprint().equals(fields.object(SIGNER).text("fingerprint"))) {
-                return new SignatureStatus.Forged("the fingerprint does not match the public key");
+            if (!key.fingerprint().equals(fields.object(SIGNER).string("fingerprint"))) {
+                return new SignatureStatus.Invalid("the fingerprint does not match the public key");
             }
             var content = CanonicalJson.bytes(fields.values());
             return key.verify(content, Base64.getDecoder().decode(text))
                     ? new SignatureStatus.Signed(key)
-                    : new SignatureStatus.Forged(
+                    : new SignatureStatus.Invalid(
                             "it does not match the content and the public key");
         } catch (DocumentException | IllegalArgumentException unusable) {
-            return new SignatureStatus.Forged(
+            return new SignatureStatus.Invalid(
                     "malformed signature or key: " + unusable.getMessage());
         }
     }

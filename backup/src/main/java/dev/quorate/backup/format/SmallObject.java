@@ -33,7 +33,7 @@ public final class SmallObject {
             throws IOException, InterruptedException {
         return switch (store.put(key, ObjectSource.of(bytes), PutCondition.IF_ABSENT)) {
             case PutResult.Stored _ -> Arrays.equals(read(store, key), bytes);
-            case PutResult.AlreadyThere _ -> false;
+            case PutResult.AlreadyExists _ -> false;
         };
     }
 }

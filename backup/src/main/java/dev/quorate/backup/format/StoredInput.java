@@ -13,7 +13,7 @@ import java.util.Optional;
 /// Reads an object and distinguishes a corrupt object from a store outage. If the store responds
 /// but a read fails twice at the same offset, only that object is reported as unreadable.
 public final class StoredInput extends InputStream {
-    private static final int AGAIN_BYTES = 64 << 10;
+    private static final int RETRY_BYTES = 64 << 10;
 
     private final BackupStore store;
     private final ObjectKey key;
@@ -37,9 +37,9 @@ public final class StoredInput extends InputStream {
         } catch (NoSuchFileException gone) {
             throw gone;
         } catch (IOException | OperatorException failed) {
-            var damage = damage(store, key, offset, failed);
-            if (damage.isPresent()) {
-                throw damage.get();
+            var corruption = corruption(store, key, offset, failed);
+            if (corruption.isPresent()) {
+                throw corruption.get();
             }
             throw failed;
         }
@@ -58,9 +58,9 @@ public final class StoredInput extends InputStream {
             position += Math.max(read, 0);
             return read;
         } catch (IOException | OperatorException failed) {
-            var damage = damage(store, key, position, failed);
-            if (damage.isPresent()) {
-                throw damage.get();
+            var corruption = corruption(store, key, position, failed);
+            if (corruption.isPresent()) {
+                throw corruption.get();
             }
             throw failed;
         }
@@ -68,7 +68,7 @@ public final class StoredInput extends InputStream {
 
     /// Retries the read. A second failure at the same offset from a reachable store is not
     /// transient.
-    private static Optional<UnreadableException> damage(
+    private static Optional<UnreadableException> corruption(
             BackupStore store, ObjectKey key, long at, Exception failure) throws IOException {
         if (failure instanceof ClosedByInterruptException
                 || Thread.currentThread().isInterrupted()
@@ -76,7 +76,7 @@ public final class StoredInput extends InputStream {
             return Optional.empty();
         }
         try (var again = store.open(key, at)) {
-            var _ = again.readNBytes(AGAIN_BYTES);
+            var _ = again.readNBytes(RETRY_BYTES);
             return Optional.empty();
         } catch (IOException | OperatorException still) {
             return Optional.of(new UnreadableException(at, failure));

@@ -4,12 +4,12 @@ package dev.quorate.backup.format;
 public interface TransferListener {
     /// Reports the start of a phase.
     ///
-    /// @param what a short label, such as `reading back`
+    /// @param phase a short label, such as `reading back`
     /// @param bytes the expected number of bytes, or 0 if unknown
-    void begun(String what, long bytes);
+    void started(String phase, long bytes);
 
     /// Reports that this many more bytes were transferred.
-    void moved(long bytes);
+    void transferred(long bytes);
 
     /// Reports an event that the operator should know about.
     ///
@@ -19,10 +19,10 @@ public interface TransferListener {
     static TransferListener none() {
         return new TransferListener() {
             @Override
-            public void begun(String what, long bytes) {}
+            public void started(String phase, long bytes) {}
 
             @Override
-            public void moved(long bytes) {}
+            public void transferred(long bytes) {}
         };
     }
 }

@@ -5,7 +5,7 @@ import java.util.Arrays;
 /// The extent to which a backup has been verified, ordered from weakest to strongest.
 public enum VerificationLevel {
     /// The backup failed verification and cannot be restored.
-    DAMAGED("corrupt"),
+    CORRUPT("corrupt"),
     /// The stored object was read back and its checksum matches.
     CHECKSUM("checksum"),
     /// The structure, revision and key count of the snapshot file are also correct.
@@ -23,7 +23,7 @@ public enum VerificationLevel {
 
     /// Returns whether a backup at this level is usable.
     public boolean verified() {
-        return this != DAMAGED;
+        return this != CORRUPT;
     }
 
     public boolean atLeast(VerificationLevel other) {

@@ -38,11 +38,11 @@ public record HistoryQuery(
         return new HistoryQuery(keys, firstRevision, lastRevision, since, until, values, true);
     }
 
-    boolean timeless() {
+    boolean hasNoTimeFilter() {
         return since.equals(Instant.MIN) && until.equals(Instant.MAX);
     }
 
-    boolean touches(RevisionRange range) {
+    boolean overlaps(RevisionRange range) {
         return range.first() <= lastRevision
                 && range.last() >= firstRevision
                 && within(range.notBefore(), range.notAfter());

@@ -1,13 +1,13 @@
 package dev.quorate.backup.inspect;
 
-import dev.quorate.backup.inspect.Timeline.Chapter;
+import dev.quorate.backup.inspect.Timeline.LineageHistory;
 
 import java.io.IOException;
 
 /// Receives the key history as it is read.
 public interface HistoryVisitor {
     /// Starts a lineage.
-    void chapter(Chapter chapter) throws IOException;
+    void startLineage(LineageHistory startLineage) throws IOException;
 
     /// Receives a change. Changes arrive in revision order.
     void change(KeyEvent change) throws IOException;

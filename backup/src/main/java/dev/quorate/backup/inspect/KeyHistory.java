@@ -7,7 +7,7 @@ import dev.quorate.backup.inspect.KeyEvent.Kind;
 import dev.quorate.backup.inspect.RevisionRange.Logged;
 import dev.quorate.backup.inspect.RevisionRange.Missing;
 import dev.quorate.backup.inspect.RevisionRange.Stored;
-import dev.quorate.backup.inspect.Timeline.Chapter;
+import dev.quorate.backup.inspect.Timeline.LineageHistory;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Entry;
@@ -32,7 +32,7 @@ import java.util.List;
 public record KeyHistory(
         BackupRepository backups,
         ChangeLog log,
-        LogCatalog catalogue,
+        LogCatalog catalog,
         Timeline timeline,
         ScratchDirectory scratch,
         TransferListener listener) {
@@ -44,10 +44,10 @@ public record KeyHistory(
 
     public void read(HistoryQuery query, HistoryVisitor visitor)
             throws IOException, InterruptedException {
-        for (var chapter : timeline.chapters()) {
-            var wanted = chapter.stretches().stream().filter(query::touches).toList();
+        for (var chapter : timeline.lineageHistories()) {
+            var wanted = chapter.ranges().stream().filter(query::overlaps).toList();
             if (!wanted.isEmpty()) {
-                visitor.chapter(chapter);
+                visitor.startLineage(chapter);
             }
             for (var range : wanted) {
                 new Reading(query, visitor, chapter).read(range);
@@ -58,10 +58,10 @@ public record KeyHistory(
     private final class Reading {
         private final HistoryQuery query;
         private final HistoryVisitor visitor;
-        private final Chapter chapter;
+        private final LineageHistory chapter;
         private final List<KeyEvent> buffered = new ArrayList<>();
 
-        Reading(HistoryQuery query, HistoryVisitor visitor, Chapter chapter) {
+        Reading(HistoryQuery query, HistoryVisitor visitor, LineageHistory chapter) {
             this.query = query;
             this.visitor = visitor;
             this.chapter = chapter;
@@ -76,11 +76,11 @@ public record KeyHistory(
         }
 
         private void log(Logged range) throws IOException, InterruptedException {
-            listener.begun("reading the archive of " + chapter.lineage(), 0);
+            listener.started("reading the archive of " + chapter.lineage(), 0);
             long last = Math.min(last(range), query.lastRevision());
             long after = Math.max(first(range), query.firstRevision()) - 1;
             while (after < last) {
-                try (var cursor = log.read(catalogue, range.lineage(), after, scratch)) {
+                try (var cursor = log.read(catalog, range.lineage(), after, scratch)) {
                     long reached = log(cursor, range, after, last);
                     if (reached >= last) {
                         return;
@@ -114,7 +114,7 @@ public record KeyHistory(
         }
 
         private List<Entry> entries(Logged range) {
-            return catalogue.segments().stream()
+            return catalog.segments().stream()
                     .filter(entry -> entry.lineage().equals(range.lineage()))
                     .toList();
         }
@@ -148,7 +148,7 @@ public record KeyHistory(
                 return;
             }
             buffered.add(change(deletion, revision, sub, pair, range));
-            if (buffered.size() == BUFFERED_MAX && query.timeless()) {
+            if (buffered.size() == BUFFERED_MAX && query.hasNoTimeFilter()) {
                 for (var change : buffered) {
                     visitor.change(change);
                 }
@@ -194,12 +194,12 @@ public record KeyHistory(
 
         private void snapshot(Stored range) throws IOException, InterruptedException {
             var manifest = range.snapshot();
-            if (!backups.openable(manifest)) {
+            if (!backups.decryptable(manifest)) {
                 visitor.missing(unread(range, "it is encrypted; use --identity FILE"));
                 return;
             }
-            scratch.require(manifest.raw().bytes());
-            var file = scratch.file();
+            scratch.requireSpace(manifest.raw().bytes());
+            var file = scratch.newFile();
             try {
                 backups.fetch(manifest, file, listener);
                 try (var snapshot = SnapshotFile.open(file)) {
@@ -235,7 +235,7 @@ public record KeyHistory(
                         || !query.keys().contains(entries.key())) {
                     continue;
                 }
-                var made = chapter.made(entries.main(), range);
+                var made = chapter.timeBounds(entries.main(), range);
                 if (query.within(made.notBefore(), made.notAfter())) {
                     var pair = KeyValue.decode(entries.encodedKeyValue());
                     visitor.change(

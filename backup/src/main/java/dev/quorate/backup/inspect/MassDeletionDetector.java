@@ -1,7 +1,7 @@
 package dev.quorate.backup.inspect;
 
 import dev.quorate.backup.inspect.KeyEvent.Kind;
-import dev.quorate.backup.inspect.Timeline.Chapter;
+import dev.quorate.backup.inspect.Timeline.LineageHistory;
 
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -30,7 +30,7 @@ public final class MassDeletionDetector implements HistoryVisitor {
     private final Map<ByteBuffer, OpenBurst> open = new HashMap<>();
     private final PriorityQueue<MassDeletion> found = new PriorityQueue<>(BY_SIZE);
     private final List<RevisionRange.Missing> missing = new ArrayList<>();
-    private long leftOut;
+    private long omitted;
     private long order;
 
     /// @param quiet the time without a deletion in the group that ends a burst
@@ -89,7 +89,7 @@ public final class MassDeletionDetector implements HistoryVisitor {
     }
 
     @Override
-    public void chapter(Chapter chapter) {
+    public void startLineage(LineageHistory chapter) {
         closeAll();
     }
 
@@ -140,7 +140,7 @@ public final class MassDeletionDetector implements HistoryVisitor {
         found.add(ended.burst());
         if (found.size() > burstsMax) {
             found.remove();
-            leftOut++;
+            omitted++;
         }
     }
 
@@ -156,8 +156,8 @@ public final class MassDeletionDetector implements HistoryVisitor {
     }
 
     /// Returns the number of smaller bursts that were omitted. Call [#found] first.
-    public long leftOut() {
-        return leftOut;
+    public long omitted() {
+        return omitted;
     }
 
     /// Returns the gaps, which may hide further deletions.

@@ -16,7 +16,7 @@ public final class ShellText {
     }
 
     /// Returns the quoted words, each preceded by a space, for appending to a command.
-    public static String behind(List<String> words) {
+    public static String arguments(List<String> words) {
         return words.stream().map(word -> " " + quoted(word)).collect(Collectors.joining());
     }
 }

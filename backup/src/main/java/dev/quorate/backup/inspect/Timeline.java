@@ -9,7 +9,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Run;
-import dev.quorate.backup.log.RecoveryWindow.Hole;
+import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 import dev.quorate.backup.log.segment.Segment;
 import dev.quorate.certs.VerifyingKey;
 
@@ -25,42 +25,42 @@ import java.util.stream.Stream;
 /// Maps the revisions of each lineage to the source of their history: the archive, a snapshot, or
 /// none.
 ///
-/// @param chapters the lineages, oldest first
-public record Timeline(List<Chapter> chapters) {
+/// @param lineageHistories the lineages, oldest first
+public record Timeline(List<LineageHistory> lineageHistories) {
     /// The revision of the first change in a new cluster.
     private static final long FIRST_CHANGE = 2;
 
     public Timeline {
-        chapters = List.copyOf(chapters);
+        lineageHistories = List.copyOf(lineageHistories);
     }
 
     /// The earliest and latest possible time of a change.
-    public record Made(Instant notBefore, Instant notAfter) {}
+    public record TimeBounds(Instant notBefore, Instant notAfter) {}
 
     /// The history of one lineage.
     ///
     /// @param origin the source of its data, if it was restored or rolled back
-    /// @param stretches contiguous ranges from its first known revision to its last
+    /// @param ranges contiguous ranges from its first known revision to its last
     /// @param snapshots the snapshots with consistent timestamps, by revision
-    public record Chapter(
+    public record LineageHistory(
             LineageId lineage,
             Optional<LineageOrigin> origin,
-            List<RevisionRange> stretches,
+            List<RevisionRange> ranges,
             List<Manifest> snapshots) {
-        public Chapter {
-            stretches = List.copyOf(stretches);
+        public LineageHistory {
+            ranges = List.copyOf(ranges);
             snapshots = List.copyOf(snapshots);
         }
 
         /// Returns the time bounds of a revision: after the snapshots that lack it, and before
         /// those that contain it. If these contradict each other, a clock was wrong, and the bounds
         /// of the range are used.
-        public Made made(long revision, RevisionRange in) {
+        public TimeBounds timeBounds(long revision, RevisionRange in) {
             var notBefore = notBefore(revision, in);
             var notAfter = notAfter(revision, in);
             return notBefore.isAfter(notAfter)
-                    ? new Made(in.notBefore(), in.notAfter())
-                    : new Made(notBefore, notAfter);
+                    ? new TimeBounds(in.notBefore(), in.notAfter())
+                    : new TimeBounds(notBefore, notAfter);
         }
 
         private Instant notBefore(long revision, RevisionRange in) {
@@ -84,11 +84,11 @@ public record Timeline(List<Chapter> chapters) {
         }
 
         public long last() {
-            return stretches.getLast().last();
+            return ranges.getLast().last();
         }
 
         public Instant begins() {
-            return stretches.getFirst().notAfter();
+            return ranges.getFirst().notAfter();
         }
     }
 
@@ -101,7 +101,8 @@ public record Timeline(List<Chapter> chapters) {
             List<LineageManifest> manifests,
             VerifyingKey trusted,
             Instant now) {
-        var bases = backups.backups().stream().filter(backup -> backup.choosable(trusted)).toList();
+        var bases =
+                backups.backups().stream().filter(backup -> backup.selectable(trusted)).toList();
         var runs = log.runs();
         var lineages = new TreeSet<LineageId>();
         bases.forEach(base -> lineages.add(base.lineage()));
@@ -110,11 +111,11 @@ public record Timeline(List<Chapter> chapters) {
                 lineages.stream()
                         .map(lineage ->
                                 new LineageBuilder(lineage, bases, runs, log, now)
-                                        .chapter(origin(manifests, lineage)))
-                        .filter(chapter -> !chapter.stretches().isEmpty())
+                                        .build(origin(manifests, lineage)))
+                        .filter(chapter -> !chapter.ranges().isEmpty())
                         .sorted(
-                                Comparator.comparing(Chapter::begins)
-                                        .thenComparing(Chapter::lineage))
+                                Comparator.comparing(LineageHistory::begins)
+                                        .thenComparing(LineageHistory::lineage))
                         .toList());
     }
 
@@ -132,13 +133,13 @@ public record Timeline(List<Chapter> chapters) {
         private final List<Manifest> bases;
         private final List<Run> runs;
         private final List<Gap> gaps;
-        private final List<Hole> damaged;
+        private final List<MissingRange> damaged;
         private final Instant now;
 
         /// The snapshots whose timestamps no other snapshot contradicts.
         private final List<Manifest> timely;
 
-        private final List<RevisionRange> stretches = new ArrayList<>();
+        private final List<RevisionRange> ranges = new ArrayList<>();
 
         /// The best known time of the last change in the ranges built so far.
         private Instant reached = Instant.EPOCH;
@@ -165,28 +166,28 @@ public record Timeline(List<Chapter> chapters) {
                             .toList();
             this.gaps = log.gaps().stream().filter(gap -> gap.lineage().equals(lineage)).toList();
             this.damaged =
-                    log.alarming().stream()
+                    log.problems().stream()
                             .flatMap(object -> object.revisions().stream())
                             .filter(of -> of.lineage().equals(lineage))
                             .toList();
         }
 
-        Chapter chapter(Optional<LineageOrigin> origin) {
+        LineageHistory build(Optional<LineageOrigin> origin) {
             long next = origin.isPresent() ? firstKnown() : FIRST_CHANGE;
             for (var run : runs) {
                 next = snapshots(next, run.first() - 1);
                 if (run.last() >= next) {
-                    stretches.add(logged(run, next));
+                    ranges.add(logged(run, next));
                     next = run.last() + 1;
                 }
             }
             long last = bases.stream().mapToLong(Manifest::revision).max().orElse(0);
             next = snapshots(next, last);
-            long promised = damaged.stream().mapToLong(Hole::last).max().orElse(0);
-            if (promised >= next && !stretches.isEmpty()) {
-                stretches.add(missing(next, promised));
+            long promised = damaged.stream().mapToLong(MissingRange::last).max().orElse(0);
+            if (promised >= next && !ranges.isEmpty()) {
+                ranges.add(missing(next, promised));
             }
-            return new Chapter(lineage, origin, stretches, timely);
+            return new LineageHistory(lineage, origin, ranges, timely);
         }
 
         /// Ignores snapshots with future timestamps, which say nothing about the others.
@@ -265,7 +266,7 @@ public record Timeline(List<Chapter> chapters) {
                                         .map(from -> from - 1)
                                         .min()
                                         .orElse(last);
-                stretches.add(base.isPresent() ? stored(base.get(), at, end) : missing(at, end));
+                ranges.add(base.isPresent() ? stored(base.get(), at, end) : missing(at, end));
                 next = end + 1;
             }
             return Math.max(first, next);

@@ -18,7 +18,7 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.LogCatalog.Unusable;
-import dev.quorate.backup.log.SegmentFetcher.Look;
+import dev.quorate.backup.log.SegmentFetcher.FooterResult;
 import dev.quorate.backup.log.segment.ChainHash;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.log.segment.LocalSegment;
@@ -56,12 +56,12 @@ import java.util.stream.Gatherers;
 /// and objects that the cluster's key did not sign are not used.
 public final class ChangeLog {
 
-    private static final int READS_AT_ONCE = 8;
-    private static final int SENT_BYTES = 64 << 10;
+    private static final int READ_CONCURRENCY = 8;
+    private static final int UPLOAD_BUFFER_BYTES = 64 << 10;
 
     private final BackupStore store;
     private final RepositoryLayout layout;
-    private final SegmentFetcher fetch;
+    private final SegmentFetcher fetcher;
     private final VerifyingKey trusted;
     private final AgeIdentities identities;
     private final Optional<Path> cacheFile;
@@ -77,7 +77,7 @@ public final class ChangeLog {
         this.store = store;
         this.layout = layout;
         this.trusted = trusted;
-        this.fetch = new SegmentFetcher(store, trusted, identities);
+        this.fetcher = new SegmentFetcher(store, trusted, identities);
     }
 
     /// Does not contact the store. The caller closes the store.
@@ -100,16 +100,16 @@ public final class ChangeLog {
     }
 
     /// Returns a copy that decrypts segments with these identities.
-    public ChangeLog openedBy(AgeIdentities wanted) {
-        return new ChangeLog(store, layout, trusted, wanted, cacheFile);
+    public ChangeLog withIdentities(AgeIdentities newIdentities) {
+        return new ChangeLog(store, layout, trusted, newIdentities, cacheFile);
     }
 
     /// Returns a copy that caches segment footers in the cluster's state directory, so that later
     /// catalogs fetch only new footers. Caching is skipped if this process should not write there,
     /// because the daemon could not read the file.
-    public ChangeLog cachedIn(FileClusterState home) {
-        return home.writable()
-                ? cachedIn(home.directory().resolve("records").resolve("segments"))
+    public ChangeLog cachedIn(FileClusterState state) {
+        return state.writable()
+                ? cachedIn(state.directory().resolve("records").resolve("segments"))
                 : this;
     }
 
@@ -121,23 +121,23 @@ public final class ChangeLog {
     /// Checks that the segments can be decrypted, before any is downloaded.
     ///
     /// @throws OperatorException [Failure#WRONG_KEY] if no identity can decrypt one of them
-    public void requireOpenable(Collection<Entry> entries) throws IOException {
+    public void requireDecryptable(Collection<Entry> entries) throws IOException {
         var tried = new HashSet<List<String>>();
         for (var entry : entries) {
-            var seal = entry.segment().seal();
-            if (seal.isPresent() && tried.add(seal.get().recipients())) {
-                fetch.requireOpenable(entry);
+            var encryption = entry.segment().encryption();
+            if (encryption.isPresent() && tried.add(encryption.get().recipients())) {
+                fetcher.requireDecryptable(entry);
             }
         }
     }
 
-    private record Listed(ObjectKey key, RepositoryLayout.SegmentPlace place, long bytes) {}
+    private record Listed(ObjectKey key, RepositoryLayout.SegmentLocation place, long bytes) {}
 
     private List<Listed> listed(String folder) throws IOException {
         var listed = new ArrayList<Listed>();
         try (var objects = store.list(folder)) {
             for (StoredObject object : (Iterable<StoredObject>) objects::iterator) {
-                RepositoryLayout.segmentPlace(object.key(), layout.log())
+                RepositoryLayout.parseSegmentKey(object.key(), layout.log())
                         .ifPresent(place ->
                                 listed.add(new Listed(object.key(), place, object.bytes())));
             }
@@ -146,19 +146,21 @@ public final class ChangeLog {
     }
 
     /// Lists all segments and gaps, and reads the footer of each segment.
-    public LogCatalog catalogue() throws IOException {
+    public LogCatalog catalog() throws IOException {
         var entries = new ArrayList<Entry>();
         var unusable = new ArrayList<Unusable>();
         var cache = cacheFile.map(SegmentCache::open);
         var listed = listed(layout.log());
-        try (var looks =
+        try (var results =
                 listed.stream()
-                        .gather(Gatherers.mapConcurrent(READS_AT_ONCE, one -> look(one, cache)))) {
-            looks.forEach(look -> {
-                switch (look) {
-                    case Look.Usable(var entry) -> entries.add(entry);
-                    case Look.Not(var why, _) -> unusable.add(why);
-                    case Look.Gone _ -> {}
+                        .gather(
+                                Gatherers.mapConcurrent(
+                                        READ_CONCURRENCY, one -> readFooter(one, cache)))) {
+            results.forEach(readFooter -> {
+                switch (readFooter) {
+                    case FooterResult.Usable(var entry) -> entries.add(entry);
+                    case FooterResult.Rejected(var why, _) -> unusable.add(why);
+                    case FooterResult.Gone _ -> {}
                 }
             });
         } catch (UncheckedIOException failed) {
@@ -171,9 +173,9 @@ public final class ChangeLog {
         return new LogCatalog(layout.cluster(), entries, gaps(unusable), unusable);
     }
 
-    private Look look(Listed listed, Optional<SegmentCache> cache) {
+    private FooterResult readFooter(Listed listed, Optional<SegmentCache> cache) {
         try {
-            return fetch.look(listed.key(), listed.place(), listed.bytes(), cache);
+            return fetcher.readFooter(listed.key(), listed.place(), listed.bytes(), cache);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
@@ -189,7 +191,7 @@ public final class ChangeLog {
             try {
                 var json = SignedJson.read(SmallObject.read(store, key));
                 var gap = Gap.read(json.fields());
-                if (!json.signing().by(trusted)) {
+                if (!json.signatureStatus().isSignedBy(trusted)) {
                     unusable.add(new Unusable(key, "is not signed by the cluster's key"));
                 } else if (!layout.gap(gap).equals(key)) {
                     unusable.add(new Unusable(key, "is stored under the wrong name"));
@@ -215,9 +217,9 @@ public final class ChangeLog {
 
     /// Returns the newest usable segment, for an archiver that resumes from it.
     ///
-    /// @param patient whether to fail rather than skip a segment that cannot be read, since the
-    ///   failure may be temporary
-    public Optional<Entry> newest(LineageId lineage, boolean patient) throws IOException {
+    /// @param failIfUnreadable whether to fail rather than skip a segment that cannot be read,
+    ///   since the failure may be temporary
+    public Optional<Entry> newest(LineageId lineage, boolean failIfUnreadable) throws IOException {
         var listed =
                 listed(layout.log(lineage)).stream()
                         .sorted(
@@ -225,16 +227,16 @@ public final class ChangeLog {
                                         .reversed())
                         .toList();
         for (var at : listed) {
-            switch (fetch.look(at.key(), at.place(), at.bytes(), Optional.empty())) {
-                case Look.Usable(var entry) -> {
+            switch (fetcher.readFooter(at.key(), at.place(), at.bytes(), Optional.empty())) {
+                case FooterResult.Usable(var entry) -> {
                     return Optional.of(entry);
                 }
-                case Look.Not(var why, var unread) -> {
-                    if (patient && unread) {
+                case FooterResult.Rejected(var why, var unread) -> {
+                    if (failIfUnreadable && unread) {
                         throw new IOException("%s %s".formatted(why.key(), why.reason()));
                     }
                 }
-                case Look.Gone _ -> {}
+                case FooterResult.Gone _ -> {}
             }
         }
         return Optional.empty();
@@ -246,12 +248,12 @@ public final class ChangeLog {
     /// @param file a temporary file that this method creates and deletes
     /// @throws SegmentException if the segment is corrupt
     public ChainHash beforeLast(Entry entry, Path file) throws IOException {
-        var seal = entry.segment().seal();
-        if (seal.isPresent()) {
-            return seal.get().beforeLast();
+        var encryption = entry.segment().encryption();
+        if (encryption.isPresent()) {
+            return encryption.get().beforeLast();
         }
         try {
-            return fetch.fetch(entry, file).beforeLast();
+            return fetcher.fetch(entry, file).beforeLast();
         } finally {
             Files.deleteIfExists(file);
         }
@@ -260,13 +262,13 @@ public final class ChangeLog {
     /// Returns the unmasked HashKV samples of a segment.
     ///
     /// @throws OperatorException [Failure#WRONG_KEY] if no identity can decrypt the segment
-    public List<HashKvSample> marks(Entry entry, ScratchDirectory scratch) throws IOException {
-        if (entry.segment().seal().isEmpty()) {
-            return entry.segment().marks();
+    public List<HashKvSample> samples(Entry entry, ScratchDirectory scratch) throws IOException {
+        if (entry.segment().encryption().isEmpty()) {
+            return entry.segment().samples();
         }
-        var file = scratch.file();
-        try (var cursor = fetch.read(fetch.fetch(entry, file))) {
-            return cursor.marks();
+        var file = scratch.newFile();
+        try (var cursor = fetcher.read(fetcher.fetch(entry, file))) {
+            return cursor.samples();
         } finally {
             Files.deleteIfExists(file);
         }
@@ -277,11 +279,11 @@ public final class ChangeLog {
     ///
     /// @return the problem, if any
     public Optional<String> inspect(Entry entry, ScratchDirectory scratch) throws IOException {
-        var file = scratch.file();
+        var file = scratch.newFile();
         try {
-            var segment = fetch.fetch(entry, file);
-            if (fetch.openable(segment.segment())) {
-                try (var cursor = fetch.read(segment)) {
+            var segment = fetcher.fetch(entry, file);
+            if (fetcher.decryptable(segment.segment())) {
+                try (var cursor = fetcher.read(segment)) {
                     while (cursor.nextRevision()) {
                         // Reading verifies the content.
                     }
@@ -304,60 +306,63 @@ public final class ChangeLog {
     ///
     /// @throws OperatorException if the store is unreachable or the read-back check fails; with
     ///   [ErrorCode#SPOOL_DAMAGED] if the local file has changed
-    public void publish(LocalSegment sealed) throws IOException, InterruptedException {
-        if (!publish(sealed, PutCondition.IF_ABSENT) && !publish(sealed, PutCondition.ALWAYS)) {
+    public void publish(LocalSegment segment) throws IOException, InterruptedException {
+        if (!publish(segment, PutCondition.IF_ABSENT) && !publish(segment, PutCondition.ALWAYS)) {
             throw new OperatorException(
                     Failure.MISMATCH,
                     ErrorCode.UPLOAD_MISMATCH,
                     "upload failed the read-back check: the backup store did not return the bytes"
                             + " written to "
-                            + layout.segment(sealed.lineage(), sealed.name()),
+                            + layout.segment(segment.lineage(), segment.name()),
                     "The segment is not archived yet and remains in the local spool.",
                     "check the backup store\nquorate backup window -c " + layout.cluster());
         }
     }
 
-    private boolean publish(LocalSegment sealed, PutCondition condition)
+    private boolean publish(LocalSegment segment, PutCondition condition)
             throws IOException, InterruptedException {
-        var key = layout.segment(sealed.lineage(), sealed.name());
-        var put = store.put(key, out -> send(sealed, out), condition);
+        var key = layout.segment(segment.lineage(), segment.name());
+        var put = store.put(key, out -> send(segment, out), condition);
         return put instanceof PutResult.Stored
-                && readBack(key, sealed.bytes()).equals(Optional.of(sealed.stored()));
+                && readBack(key, segment.bytes()).equals(Optional.of(segment.stored()));
     }
 
     /// Aborts the upload if the file has changed. A corrupt segment can have a valid footer, so the
     /// archiver would otherwise resume after it.
-    private static void send(LocalSegment sealed, OutputStream out) throws IOException {
-        var buffer = new byte[SENT_BYTES];
+    private static void send(LocalSegment segment, OutputStream out) throws IOException {
+        var buffer = new byte[UPLOAD_BUFFER_BYTES];
         try (var in =
-                new DigestingInput(Files.newInputStream(sealed.file()), TransferListener.none())) {
-            for (int read = read(in, buffer, sealed); read >= 0; read = read(in, buffer, sealed)) {
+                new DigestingInput(Files.newInputStream(segment.file()), TransferListener.none())) {
+            for (int read = read(in, buffer, segment);
+                    read >= 0;
+                    read = read(in, buffer, segment)) {
                 out.write(buffer, 0, read);
             }
-            if (!in.drain().equals(sealed.stored())) {
-                throw damaged(sealed);
+            if (!in.drain().equals(segment.stored())) {
+                throw damaged(segment);
             }
         } catch (NoSuchFileException lost) {
-            throw damaged(sealed);
+            throw damaged(segment);
         }
     }
 
-    private static int read(InputStream in, byte[] buffer, LocalSegment sealed) throws IOException {
+    private static int read(InputStream in, byte[] buffer, LocalSegment segment)
+            throws IOException {
         try {
             return in.read(buffer);
-        } catch (ClosedByInterruptException told) {
-            throw told;
+        } catch (ClosedByInterruptException interrupted) {
+            throw interrupted;
         } catch (IOException unreadable) {
-            throw damaged(sealed);
+            throw damaged(segment);
         }
     }
 
-    private static OperatorException damaged(LocalSegment sealed) {
+    private static OperatorException damaged(LocalSegment segment) {
         return new OperatorException(
                 Failure.MISMATCH,
                 ErrorCode.SPOOL_DAMAGED,
                 "cannot upload segment %s: the local file is missing or corrupt"
-                        .formatted(sealed.file()),
+                        .formatted(segment.file()),
                 "The segment was not uploaded. Its changes will be fetched again if the cluster is"
                         + " running.",
                 "check the disk that holds the state directory");
@@ -377,14 +382,16 @@ public final class ChangeLog {
     /// Records a gap. An existing record is replaced only if it is unreadable or untrusted.
     public void record(Gap gap, SigningKey key) throws IOException, InterruptedException {
         var name = SignedJson.write(gap.fields(), key);
-        if (!SmallObject.publish(store, layout.gap(gap), name) && !named(gap)) {
+        if (!SmallObject.publish(store, layout.gap(gap), name) && !isRecorded(gap)) {
             store.put(layout.gap(gap), ObjectSource.of(name), PutCondition.ALWAYS);
         }
     }
 
-    private boolean named(Gap gap) throws IOException {
+    private boolean isRecorded(Gap gap) throws IOException {
         try {
-            return SignedJson.read(SmallObject.read(store, layout.gap(gap))).signing().by(trusted);
+            return SignedJson.read(SmallObject.read(store, layout.gap(gap)))
+                    .signatureStatus()
+                    .isSignedBy(trusted);
         } catch (DocumentException | UnreadableException | NoSuchFileException unreadable) {
             return false;
         }
@@ -414,11 +421,11 @@ public final class ChangeLog {
     /// overlapping segments it prefers the one that leads furthest, and it skips and reports
     /// corrupt ones. The caller closes the cursor.
     public LogCursor read(
-            LogCatalog catalogue, LineageId lineage, long after, ScratchDirectory scratch) {
+            LogCatalog catalog, LineageId lineage, long after, ScratchDirectory scratch) {
         return new LogCursor(
-                fetch,
-                catalogue,
-                catalogue.segments().stream()
+                fetcher,
+                catalog,
+                catalog.segments().stream()
                         .filter(entry -> entry.lineage().equals(lineage))
                         .toList(),
                 after,

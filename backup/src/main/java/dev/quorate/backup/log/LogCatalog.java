@@ -2,7 +2,7 @@ package dev.quorate.backup.log;
 
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.log.RecoveryWindow.Hole;
+import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 import dev.quorate.backup.log.segment.ChainHash;
 import dev.quorate.backup.log.segment.ChainKey;
 import dev.quorate.backup.log.segment.Segment;
@@ -63,26 +63,26 @@ public record LogCatalog(
     }
 
     /// @param reason a predicate that follows the object key, such as `is truncated`
-    /// @param damaged whether the object is a segment whose defect can be accidental
-    public record Unusable(ObjectKey key, String reason, boolean damaged) {
+    /// @param corrupt whether the object is a segment whose defect can be accidental
+    public record Unusable(ObjectKey key, String reason, boolean corrupt) {
         /// Describes an object that is not a segment or no longer exists.
         Unusable(ObjectKey key, String reason) {
             this(key, reason, false);
         }
 
         Unusable(ObjectKey segment, SegmentException problem) {
-            this(segment, String.valueOf(problem.getMessage()), problem.kind().damage());
+            this(segment, String.valueOf(problem.getMessage()), problem.kind().accidental());
         }
 
         /// Returns the revision range in the object name, or empty if it is not a segment name.
-        public Optional<Hole> revisions() {
+        public Optional<MissingRange> revisions() {
             var parts = key.text().split("/", -1);
             if (parts.length < 2 || !LineageId.valid(parts[parts.length - 2])) {
                 return Optional.empty();
             }
             return SegmentName.parse(parts[parts.length - 1])
                     .map(name ->
-                            new Hole(
+                            new MissingRange(
                                     new LineageId(parts[parts.length - 2]),
                                     name.first(),
                                     name.last(),
@@ -158,7 +158,7 @@ public record LogCatalog(
     public List<Run> runs() {
         var next = new HashMap<Node, Entry>();
         var reach = new HashMap<Node, Long>();
-        var reached = new HashSet<Node>();
+        var lastRevision = new HashSet<Node>();
         // Iterate backward, so that the reach of each segment's successors is already known.
         for (var entry : segments.reversed()) {
             long far = reach.getOrDefault(Node.after(entry), entry.last());
@@ -166,9 +166,9 @@ public record LogCatalog(
                 reach.put(Node.before(entry), far);
                 next.put(Node.before(entry), entry);
             }
-            reached.add(Node.after(entry));
+            lastRevision.add(Node.after(entry));
         }
-        return runs(next, reached);
+        return runs(next, lastRevision);
     }
 
     /// Finds segments that a merged segment makes redundant, because together they form exactly its
@@ -237,16 +237,16 @@ public record LogCatalog(
     }
 
     /// Returns whether a recorded gap covers these revisions.
-    public boolean explains(Hole hole) {
+    public boolean explains(MissingRange range) {
         return gaps.stream()
                 .anyMatch(gap ->
-                        gap.lineage().equals(hole.lineage())
-                                && gap.first() <= hole.first()
-                                && gap.last() >= hole.last());
+                        gap.lineage().equals(range.lineage())
+                                && gap.first() <= range.first()
+                                && gap.last() >= range.last());
     }
 
     /// Returns the unintended gaps that retention has not yet passed.
-    public List<Gap> missed() {
+    public List<Gap> unintendedGaps() {
         return gaps.stream()
                 .filter(gap -> !gap.intended())
                 .filter(gap -> !removed(gap.lineage(), gap.first(), gap.last()))
@@ -255,10 +255,10 @@ public record LogCatalog(
 
     /// Returns the unusable objects, except corrupt segments whose revisions retention has since
     /// removed. Planted or tampered objects are always included.
-    public List<Unusable> alarming() {
+    public List<Unusable> problems() {
         return unusable.stream()
                 .filter(object ->
-                        !object.damaged()
+                        !object.corrupt()
                                 || object.revisions()
                                         .filter(of -> removed(of.lineage(), of.first(), of.last()))
                                         .isEmpty())
@@ -267,7 +267,7 @@ public record LogCatalog(
 
     /// Returns the highest archived revision of a lineage, including revisions that retention
     /// removed. For an idle cluster, retention may have removed every segment.
-    public long reached(LineageId lineage) {
+    public long lastRevision(LineageId lineage) {
         var there =
                 segments.stream()
                         .filter(entry -> entry.lineage().equals(lineage))
@@ -282,7 +282,7 @@ public record LogCatalog(
     /// Returns the runs whose preceding segments are missing without a recorded gap.
     ///
     /// @param keys the chain key of each lineage, or [ChainKey#NONE]
-    public List<Run> cutOff(Function<LineageId, ChainKey> keys) {
+    public List<Run> runsMissingStart(Function<LineageId, ChainKey> keys) {
         return runs().stream()
                 .filter(run ->
                         !run.segments()
@@ -297,7 +297,7 @@ public record LogCatalog(
     /// Returns whether the revisions before a run were archived to another store.
     public boolean continuesAnotherStore(Run run) {
         return gaps.stream()
-                .anyMatch(gap -> endsAt(run, gap) && gap.reason().equals(Gap.ELSEWHERE));
+                .anyMatch(gap -> endsAt(run, gap) && gap.reason().equals(Gap.PREVIOUS_STORE));
     }
 
     private static boolean endsAt(Run run, Gap gap) {
@@ -306,13 +306,13 @@ public record LogCatalog(
                 && gap.last() >= run.first() - 1;
     }
 
-    private List<Run> runs(Map<Node, Entry> next, Set<Node> reached) {
+    private List<Run> runs(Map<Node, Entry> next, Set<Node> lastRevision) {
         // Keyed by end point: of two runs with the same end, the earlier one contains the later
         // one.
         var runs = new LinkedHashMap<Node, Run>();
         for (var entry : segments) {
             var start = Node.before(entry);
-            if (!reached.contains(start) && entry.equals(next.get(start))) {
+            if (!lastRevision.contains(start) && entry.equals(next.get(start))) {
                 var run = new ArrayList<Entry>();
                 for (var at = entry; at != null; at = next.get(Node.after(at))) {
                     run.add(at);

@@ -29,8 +29,8 @@ import java.util.OptionalLong;
 /// overlap. Each segment is downloaded and checked before any of its events are returned, and must
 /// continue the hash chain read so far.
 public final class LogCursor implements AutoCloseable {
-    private final SegmentFetcher fetch;
-    private final LogCatalog catalogue;
+    private final SegmentFetcher fetcher;
+    private final LogCatalog catalog;
 
     /// The segments that start after the current position, sorted by revision.
     private final Deque<Entry> ahead;
@@ -41,26 +41,26 @@ public final class LogCursor implements AutoCloseable {
     private final Path file;
     private final List<Unusable> unusable = new ArrayList<>();
     private final List<LeaseGrant> leases = new ArrayList<>();
-    private final List<HashKvSample> marks = new ArrayList<>();
+    private final List<HashKvSample> samples = new ArrayList<>();
     private long position;
     private Optional<ChainHash> hash = Optional.empty();
     private OptionalLong chain = OptionalLong.empty();
     private @Nullable Entry entry;
     private @Nullable SegmentCursor segment;
-    private boolean given;
+    private boolean emitted;
 
     /// @param entries the segments of one lineage, sorted by revision
     LogCursor(
-            SegmentFetcher fetch,
-            LogCatalog catalogue,
+            SegmentFetcher fetcher,
+            LogCatalog catalog,
             List<Entry> entries,
             long after,
             ScratchDirectory scratch) {
-        this.fetch = fetch;
-        this.catalogue = catalogue;
+        this.fetcher = fetcher;
+        this.catalog = catalog;
         this.ahead = new ArrayDeque<>(entries);
         this.position = after;
-        this.file = scratch.file();
+        this.file = scratch.newFile();
     }
 
     /// Advances to the next revision.
@@ -86,7 +86,7 @@ public final class LogCursor implements AutoCloseable {
             while (cursor.nextRevision()) {
                 if (cursor.revision() > position) {
                     position = cursor.revision();
-                    given = true;
+                    emitted = true;
                     return true;
                 }
                 while (cursor.nextEvent()) {
@@ -98,14 +98,14 @@ public final class LogCursor implements AutoCloseable {
                 }
             }
             leases.addAll(cursor.leases());
-            marks.addAll(cursor.marks());
+            samples.addAll(cursor.samples());
             hash = Optional.of(cursor.position().hash());
             closeSegment();
         } catch (SegmentException broken) {
-            if (given) {
+            if (emitted) {
                 throw broken;
             }
-            leave(broken);
+            abandon(broken);
         }
         return false;
     }
@@ -127,16 +127,16 @@ public final class LogCursor implements AutoCloseable {
             }
             entry = next.get();
             reached.remove(entry);
-            given = false;
+            emitted = false;
             try {
                 if (entry.first() == position + 1) {
                     requireContinued(entry.segment().before());
                 }
-                segment = fetch.read(fetch.fetch(entry, file));
+                segment = fetcher.read(fetcher.fetch(entry, file));
                 chain = OptionalLong.of(entry.segment().chain());
                 return true;
             } catch (SegmentException damaged) {
-                leave(damaged);
+                abandon(damaged);
             } catch (NoSuchFileException gone) {
                 unusable.add(new Unusable(entry.key(), "is missing"));
             }
@@ -148,7 +148,7 @@ public final class LogCursor implements AutoCloseable {
             reached.add(ahead.remove());
         }
         reached.removeIf(passed -> passed.last() <= position);
-        var runs = hash.isPresent() ? List.<Run>of() : catalogue.runs();
+        var runs = hash.isPresent() ? List.<Run>of() : catalog.runs();
         return reached.stream()
                 .filter(this::sameChain)
                 .max(
@@ -182,7 +182,7 @@ public final class LogCursor implements AutoCloseable {
                 && hash.map(candidate.segment().before()::equals).orElse(true);
     }
 
-    private void leave(SegmentException problem) throws IOException {
+    private void abandon(SegmentException problem) throws IOException {
         if (entry != null) {
             unusable.add(new Unusable(entry.key(), problem));
         }
@@ -231,8 +231,8 @@ public final class LogCursor implements AutoCloseable {
     }
 
     /// Returns the HashKV samples of the segments that were read completely.
-    public List<HashKvSample> marks() {
-        return List.copyOf(marks);
+    public List<HashKvSample> samples() {
+        return List.copyOf(samples);
     }
 
     /// Returns the segments that were needed but could not be used.
@@ -247,7 +247,7 @@ public final class LogCursor implements AutoCloseable {
                 // Skip the remaining revisions.
             }
             leases.addAll(segment.leases());
-            marks.addAll(segment.marks());
+            samples.addAll(segment.samples());
             hash = Optional.of(segment.position().hash());
             position = Math.max(position, segment.revision());
             closeSegment();

@@ -19,11 +19,11 @@ import java.util.stream.Collectors;
 /// The revisions that can be restored from the snapshots and segments in a store.
 ///
 /// @param ranges the restorable ranges, sorted by lineage and revision; adjacent ranges are merged
-/// @param holes the missing revisions between the ranges of a lineage
-public record RecoveryWindow(List<Range> ranges, List<Hole> holes) {
+/// @param missing the missing revisions between the ranges of a lineage
+public record RecoveryWindow(List<Range> ranges, List<MissingRange> missing) {
     public RecoveryWindow {
         ranges = List.copyOf(ranges);
-        holes = List.copyOf(holes);
+        missing = List.copyOf(missing);
     }
 
     /// @param bases the revisions of the snapshots in this range, ascending
@@ -39,8 +39,8 @@ public record RecoveryWindow(List<Range> ranges, List<Hole> holes) {
     }
 
     /// @param reasons the recorded reasons; if empty, objects were lost or deleted without a record
-    public record Hole(LineageId lineage, long first, long last, List<String> reasons) {
-        public Hole {
+    public record MissingRange(LineageId lineage, long first, long last, List<String> reasons) {
+        public MissingRange {
             reasons = List.copyOf(reasons);
         }
 
@@ -52,12 +52,13 @@ public record RecoveryWindow(List<Range> ranges, List<Hole> holes) {
 
     /// @param trusted the key that must have signed a snapshot
     public static RecoveryWindow of(Catalog backups, LogCatalog log, VerifyingKey trusted) {
-        var bases = backups.backups().stream().filter(backup -> backup.choosable(trusted)).toList();
+        var bases =
+                backups.backups().stream().filter(backup -> backup.selectable(trusted)).toList();
         var runs = log.runs();
         var lineages = new TreeSet<LineageId>();
         bases.forEach(base -> lineages.add(base.lineage()));
         var ranges = new ArrayList<Range>();
-        var holes = new ArrayList<Hole>();
+        var missing = new ArrayList<MissingRange>();
         for (var lineage : lineages) {
             var joined =
                     join(
@@ -68,15 +69,15 @@ public record RecoveryWindow(List<Range> ranges, List<Hole> holes) {
                                     .toList());
             ranges.addAll(joined);
             for (int i = 1; i < joined.size(); i++) {
-                holes.addAll(
-                        holes(
+                missing.addAll(
+                        missing(
                                 lineage,
                                 joined.get(i - 1).last() + 1,
                                 joined.get(i).first() - 1,
                                 log.gaps()));
             }
         }
-        return new RecoveryWindow(ranges, holes);
+        return new RecoveryWindow(ranges, missing);
     }
 
     /// Returns the range that one snapshot covers: from its compact revision to the end of the run
@@ -123,25 +124,26 @@ public record RecoveryWindow(List<Range> ranges, List<Hole> holes) {
 
     /// Splits the revisions between two ranges wherever the reasons change, because a recorded gap
     /// does not explain losses next to it.
-    private static List<Hole> holes(LineageId lineage, long first, long last, List<Gap> gaps) {
+    private static List<MissingRange> missing(
+            LineageId lineage, long first, long last, List<Gap> gaps) {
         var starts = new TreeSet<>(List.of(first));
         gaps.forEach(gap -> starts.addAll(List.of(gap.first(), gap.last() + 1)));
-        var holes = new ArrayList<Hole>();
+        var missing = new ArrayList<MissingRange>();
         for (long start : starts.subSet(first, last + 1)) {
             var reasons = reasons(lineage, start, gaps);
             long from = start;
-            if (!holes.isEmpty() && holes.getLast().reasons().equals(reasons)) {
-                from = holes.removeLast().first();
+            if (!missing.isEmpty() && missing.getLast().reasons().equals(reasons)) {
+                from = missing.removeLast().first();
             }
             var next = starts.higher(start);
-            holes.add(
-                    new Hole(
+            missing.add(
+                    new MissingRange(
                             lineage,
                             from,
                             next == null ? last : Math.min(last, next - 1),
                             reasons));
         }
-        return holes;
+        return missing;
     }
 
     private static List<String> reasons(LineageId lineage, long revision, List<Gap> gaps) {
@@ -156,15 +158,15 @@ public record RecoveryWindow(List<Range> ranges, List<Hole> holes) {
     }
 
     /// Returns the revisions that are in this window but not in the other.
-    public List<Hole> lostIn(RecoveryWindow other, String reason) {
-        var lost = new ArrayList<Hole>();
+    public List<MissingRange> lostIn(RecoveryWindow other, String reason) {
+        var lost = new ArrayList<MissingRange>();
         for (var range : ranges) {
             long at = range.first();
             for (var left : other.ranges) {
                 if (left.lineage().equals(range.lineage()) && left.last() >= at) {
                     if (left.first() > at) {
                         long last = Math.min(left.first() - 1, range.last());
-                        lost.add(new Hole(range.lineage(), at, last, List.of(reason)));
+                        lost.add(new MissingRange(range.lineage(), at, last, List.of(reason)));
                     }
                     at = Math.max(at, left.last() + 1);
                 }
@@ -173,14 +175,14 @@ public record RecoveryWindow(List<Range> ranges, List<Hole> holes) {
                 }
             }
             if (at <= range.last()) {
-                lost.add(new Hole(range.lineage(), at, range.last(), List.of(reason)));
+                lost.add(new MissingRange(range.lineage(), at, range.last(), List.of(reason)));
             }
         }
         return lost;
     }
 
     /// Returns the parts of a revision range that cannot be restored.
-    public List<Hole> lacking(Hole revisions) {
+    public List<MissingRange> missingFrom(MissingRange revisions) {
         var all =
                 new Range(
                         revisions.lineage(),

@@ -27,11 +27,11 @@ final class SegmentCache {
     private static final int FORMAT = 1;
 
     private final Path file;
-    private final ConcurrentHashMap<Place, byte[]> known = new ConcurrentHashMap<>();
-    private final ConcurrentHashMap<Place, byte[]> fresh = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Key, byte[]> known = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Key, byte[]> fresh = new ConcurrentHashMap<>();
 
     /// The cache key. It includes the size, which usually changes if an object is replaced.
-    private record Place(String key, long bytes) {}
+    private record Key(String key, long bytes) {}
 
     private SegmentCache(Path file) {
         this.file = file;
@@ -46,7 +46,7 @@ final class SegmentCache {
     private void load() {
         try (var in = new DataInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
             while (in.available() > 0 && in.readInt() == FORMAT) {
-                var place = new Place(in.readUTF(), in.readLong());
+                var place = new Key(in.readUTF(), in.readLong());
                 var footer = new byte[in.readUnsignedShort()];
                 in.readFully(footer);
                 known.put(place, footer);
@@ -58,11 +58,11 @@ final class SegmentCache {
 
     /// Returns the cached footer of the object with this key and size.
     Optional<byte[]> find(ObjectKey key, long bytes) {
-        return Optional.ofNullable(known.get(new Place(key.text(), bytes)));
+        return Optional.ofNullable(known.get(new Key(key.text(), bytes)));
     }
 
     void add(ObjectKey key, long bytes, byte[] footer) {
-        fresh.put(new Place(key.text(), bytes), footer);
+        fresh.put(new Key(key.text(), bytes), footer);
     }
 
     /// Writes the added footers to the file.
@@ -70,14 +70,14 @@ final class SegmentCache {
     /// @param listed the keys in the store; other entries are dropped when the file is compacted
     void save(Set<String> listed) {
         try {
-            keep(listed);
+            persist(listed);
         } catch (IOException readOnlyOrFull) {
             // The footers are fetched again next time.
             fresh.clear();
         }
     }
 
-    private void keep(Set<String> listed) throws IOException {
+    private void persist(Set<String> listed) throws IOException {
         known.keySet().removeIf(place -> !listed.contains(place.key()));
         var all = new ConcurrentHashMap<>(known);
         all.putAll(fresh);
@@ -101,7 +101,7 @@ final class SegmentCache {
         }
     }
 
-    private static void write(ConcurrentHashMap<Place, byte[]> entries, OutputStream to)
+    private static void write(ConcurrentHashMap<Key, byte[]> entries, OutputStream to)
             throws IOException {
         var out = new DataOutputStream(to);
         for (var entry : entries.entrySet()) {
@@ -114,7 +114,7 @@ final class SegmentCache {
         out.flush();
     }
 
-    private static long bytes(ConcurrentHashMap<Place, byte[]> entries) {
+    private static long bytes(ConcurrentHashMap<Key, byte[]> entries) {
         return entries.entrySet().stream()
                 .mapToLong(entry -> 16L + entry.getKey().key().length() + entry.getValue().length)
                 .sum();

@@ -47,20 +47,20 @@ final class SegmentFetcher {
     }
 
     /// The result of reading a segment's footer.
-    sealed interface Look {
-        record Usable(LogCatalog.Entry entry) implements Look {}
+    sealed interface FooterResult {
+        record Usable(LogCatalog.Entry entry) implements FooterResult {}
 
         /// @param unread whether the only known problem is that the store did not return the object
-        record Not(Unusable why, boolean unread) implements Look {}
+        record Rejected(Unusable why, boolean unread) implements FooterResult {}
 
         /// The segment was deleted after it was listed.
-        record Gone() implements Look {}
+        record Gone() implements FooterResult {}
     }
 
     /// @param size the object size from the listing
-    Look look(
+    FooterResult readFooter(
             ObjectKey key,
-            RepositoryLayout.SegmentPlace place,
+            RepositoryLayout.SegmentLocation location,
             long size,
             Optional<SegmentCache> cache)
             throws IOException {
@@ -68,13 +68,14 @@ final class SegmentFetcher {
             var cached =
                     cache.flatMap(known -> known.find(key, size)).flatMap(SegmentFetcher::decoded);
             var segment = cached.isPresent() ? cached.get() : footer(key, size, cache);
-            SegmentFile.requirePlace(segment, size, place.lineage(), place.name());
+            SegmentFile.requireName(segment, size, location.lineage(), location.name());
             SegmentFile.requireSigner(segment, trusted);
-            return new Look.Usable(new LogCatalog.Entry(key, place.name(), segment));
+            return new FooterResult.Usable(new LogCatalog.Entry(key, location.name(), segment));
         } catch (SegmentException unusable) {
-            return new Look.Not(new Unusable(key, unusable), unusable.kind() == Kind.UNREADABLE);
+            return new FooterResult.Rejected(
+                    new Unusable(key, unusable), unusable.kind() == Kind.UNREADABLE);
         } catch (NoSuchFileException gone) {
-            return new Look.Gone();
+            return new FooterResult.Gone();
         }
     }
 
@@ -113,9 +114,9 @@ final class SegmentFetcher {
         }
     }
 
-    private byte[] read(ObjectKey key, long from, int most) throws IOException {
+    private byte[] read(ObjectKey key, long from, int limit) throws IOException {
         try (var in = StoredInput.open(store, key, from)) {
-            return in.readNBytes(most);
+            return in.readNBytes(limit);
         } catch (UnreadableException lost) {
             throw unreadable(lost);
         }
@@ -134,8 +135,8 @@ final class SegmentFetcher {
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
         Files.deleteIfExists(file);
         Files.createFile(file, ownerOnly);
-        var most = entry.segment().objectBytes() + 1;
-        try (var in = ByteStreams.limit(StoredInput.open(store, entry.key(), 0), most);
+        var limit = entry.segment().objectBytes() + 1;
+        try (var in = ByteStreams.limit(StoredInput.open(store, entry.key(), 0), limit);
                 var out = Files.newOutputStream(file, StandardOpenOption.WRITE)) {
             in.transferTo(out);
         } catch (UnreadableException lost) {
@@ -149,14 +150,14 @@ final class SegmentFetcher {
     }
 
     /// Returns whether the body is unencrypted or an identity is available.
-    boolean openable(Segment segment) {
-        return segment.seal().isEmpty() || identities.any();
+    boolean decryptable(Segment segment) {
+        return segment.encryption().isEmpty() || identities.any();
     }
 
     /// Tests the identities against the age header of an encrypted segment.
     ///
     /// @throws dev.quorate.OperatorException [dev.quorate.Failure#WRONG_KEY] if none can decrypt it
-    void requireOpenable(LogCatalog.Entry entry) throws IOException {
+    void requireDecryptable(LogCatalog.Entry entry) throws IOException {
         var head = read(entry.key(), 0, HEAD_BYTES);
         int bodyAt = SegmentHeader.decode(head).encode().length;
         EncryptedBody.open(

@@ -21,53 +21,52 @@ import java.util.Map;
 public final class BackupDeleter {
     /// Segments are small and numerous, so the retained backup is rechecked only once per this many
     /// deletions.
-    private static final int ANCHOR_EVERY = 50;
+    private static final int RECHECK_INTERVAL = 50;
 
-    private final BackupRepository backups;
+    private final BackupRepository repository;
     private final VerifyingKey owner;
-    private final Map<LineageId, Manifest> anchors;
+    private final Map<LineageId, Manifest> retained;
     private final SnapshotUploader.Gate before;
 
     /// @param owner the key that signed the backups
-    /// @param anchors the verified backup to retain in each lineage
+    /// @param retained the verified backup to retain in each lineage
     /// @param before called before each deletion
     public BackupDeleter(
-            BackupRepository backups,
+            BackupRepository repository,
             VerifyingKey owner,
-            Map<LineageId, Manifest> anchors,
+            Map<LineageId, Manifest> retained,
             SnapshotUploader.Gate before) {
-        this.backups = backups;
+        this.repository = repository;
         this.owner = owner;
-        this.anchors = Map.copyOf(anchors);
+        this.retained = Map.copyOf(retained);
         this.before = before;
     }
 
     /// @throws OperatorException [Failure#REFUSED] if a backup to retain is missing
-    public void requireAnchors() throws IOException {
-        for (var anchor : anchors.values()) {
-            if (!backups.complete(anchor)) {
-                throw gone(anchor, 0);
+    public void requireRetained() throws IOException {
+        for (var retainedBackup : retained.values()) {
+            if (!repository.complete(retainedBackup)) {
+                throw retainedMissing(retainedBackup, 0);
             }
         }
     }
 
     /// @return the backups that were deleted
     /// @throws OperatorException [Failure#REFUSED] if the backup to retain is missing
-    public List<Manifest> remove(List<Manifest> unnecessary) throws IOException {
+    public List<Manifest> remove(List<Manifest> expired) throws IOException {
         var removed = new ArrayList<Manifest>();
-        for (var manifest :
-                unnecessary.stream().sorted(Comparator.comparing(Manifest::id)).toList()) {
-            var anchor = anchors.get(manifest.lineage());
-            if (anchor == null || anchor.equals(manifest)) {
+        for (var manifest : expired.stream().sorted(Comparator.comparing(Manifest::id)).toList()) {
+            var retainedBackup = retained.get(manifest.lineage());
+            if (retainedBackup == null || retainedBackup.equals(manifest)) {
                 throw new IllegalArgumentException(
                         "no backup would remain in lineage " + manifest.lineage());
             }
             before.pass();
-            if (!backups.complete(anchor)) {
-                throw gone(anchor, removed.size());
+            if (!repository.complete(retainedBackup)) {
+                throw retainedMissing(retainedBackup, removed.size());
             }
-            if (backups.published(manifest) && !backups.held(manifest, owner)) {
-                backups.delete(manifest);
+            if (repository.published(manifest) && !repository.held(manifest, owner)) {
+                repository.delete(manifest);
                 removed.add(manifest);
             }
         }
@@ -78,21 +77,21 @@ public final class BackupDeleter {
     ///
     /// @return the segments that were deleted
     /// @throws OperatorException [Failure#REFUSED] if the backup to retain is missing
-    public List<LogCatalog.Entry> remove(ChangeLog log, List<LogCatalog.Entry> unnecessary)
+    public List<LogCatalog.Entry> remove(ChangeLog log, List<LogCatalog.Entry> expired)
             throws IOException {
         var removed = new ArrayList<LogCatalog.Entry>();
         for (var entry :
-                unnecessary.stream()
+                expired.stream()
                         .sorted(Comparator.comparingLong(LogCatalog.Entry::last))
                         .toList()) {
-            var anchor = anchors.get(entry.lineage());
-            if (anchor == null || anchor.revision() < entry.last()) {
+            var retainedBackup = retained.get(entry.lineage());
+            if (retainedBackup == null || retainedBackup.revision() < entry.last()) {
                 throw new IllegalArgumentException(
                         "no retained backup supersedes %s".formatted(entry.key()));
             }
             before.pass();
-            if (removed.size() % ANCHOR_EVERY == 0 && !backups.complete(anchor)) {
-                throw gone(anchor, removed.size());
+            if (removed.size() % RECHECK_INTERVAL == 0 && !repository.complete(retainedBackup)) {
+                throw retainedMissing(retainedBackup, removed.size());
             }
             if (log.published(entry)) {
                 log.delete(entry);
@@ -102,14 +101,14 @@ public final class BackupDeleter {
         return removed;
     }
 
-    private OperatorException gone(Manifest anchor, int removed) {
+    private OperatorException retainedMissing(Manifest retainedBackup, int removed) {
         return new OperatorException(
                 Failure.REFUSED,
                 ErrorCode.RETAINED_BACKUP_MISSING,
                 "pruning stopped: backup %s should be retained but is missing from the backup store"
-                        .formatted(anchor.id()),
+                        .formatted(retainedBackup.id()),
                 "Pruning stopped after deleting %s.".formatted(Text.count(removed, "older object")),
                 "quorate backup list -c %s\nquorate backup now -c %s"
-                        .formatted(backups.cluster(), backups.cluster()));
+                        .formatted(repository.cluster(), repository.cluster()));
     }
 }

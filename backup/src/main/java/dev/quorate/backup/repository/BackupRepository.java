@@ -11,7 +11,7 @@ import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.CatalogReader;
 import dev.quorate.backup.catalog.ClusterManifest;
-import dev.quorate.backup.catalog.Damage;
+import dev.quorate.backup.catalog.Corruption;
 import dev.quorate.backup.catalog.KeyCheckValue;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Lineages;
@@ -75,8 +75,8 @@ public final class BackupRepository {
     }
 
     /// Returns a copy that decrypts backups with these identities.
-    public BackupRepository openedBy(AgeIdentities wanted) {
-        return new BackupRepository(store, layout, wanted);
+    public BackupRepository withIdentities(AgeIdentities newIdentities) {
+        return new BackupRepository(store, layout, newIdentities);
     }
 
     public String cluster() {
@@ -84,15 +84,15 @@ public final class BackupRepository {
     }
 
     /// Lists the backups. Data without a manifest is not a backup.
-    public Catalog catalogue() throws IOException {
+    public Catalog catalog() throws IOException {
         return new CatalogReader(store, layout).read();
     }
 
     /// Reads `cluster.json`. Returns empty if no cluster has claimed the repository.
     ///
     /// @throws OperatorException [Failure#MISMATCH] if `cluster.json` cannot be read
-    public Optional<ClusterManifest.Found> card() throws IOException {
-        return ownership.card();
+    public Optional<ClusterManifest.Found> clusterManifest() throws IOException {
+        return ownership.clusterManifest();
     }
 
     /// Returns the key that signed `cluster.json`, if any. Only the store attests to this key.
@@ -107,22 +107,22 @@ public final class BackupRepository {
     }
 
     /// Returns the spec YAML as of the last backup, or empty if there is no trusted `cluster.json`.
-    public Optional<String> specification(VerifyingKey trusted) throws IOException {
-        return ownership.specification(trusted);
+    public Optional<String> spec(VerifyingKey trusted) throws IOException {
+        return ownership.spec(trusted);
     }
 
     /// Reports `cluster.json` if it is unreadable or not signed by the trusted key.
-    public Optional<Unreadable> strangeCard(VerifyingKey trusted) throws IOException {
-        return ownership.strangeCard(trusted);
+    public Optional<Unreadable> untrustedClusterManifest(VerifyingKey trusted) throws IOException {
+        return ownership.untrustedClusterManifest(trusted);
     }
 
     /// Claims the repository for this cluster, or updates `cluster.json`.
     ///
     /// @return the untrusted `cluster.json` that was replaced, if any
-    /// @throws OperatorException see [#refuseOthers]
-    public Optional<Unreadable> claim(ClusterManifest card, SigningKey key)
+    /// @throws OperatorException see [#requireOwner]
+    public Optional<Unreadable> claim(ClusterManifest clusterManifest, SigningKey key)
             throws IOException, InterruptedException {
-        return ownership.claim(card, key);
+        return ownership.claim(clusterManifest, key);
     }
 
     /// Checks that the repository does not belong to another cluster with the same name.
@@ -132,8 +132,8 @@ public final class BackupRepository {
     ///   cluster's
     /// @throws OperatorException [Failure#REFUSED] if another cluster owns the repository,
     ///   [Failure#MISMATCH] if the owner cannot be determined
-    public Optional<Unreadable> refuseOthers(String uid, VerifyingKey own) throws IOException {
-        return ownership.refuseOthers(uid, own);
+    public Optional<Unreadable> requireOwner(String uid, VerifyingKey own) throws IOException {
+        return ownership.requireOwner(uid, own);
     }
 
     /// Stores the cluster's state and keys next to the backups, encrypted for the recovery
@@ -141,22 +141,22 @@ public final class BackupRepository {
     ///
     /// @param recipients at least one
     /// @return a warning if the stored escrow may be out of date
-    public Optional<String> keepEscrow(FileClusterState home, AgeRecipients recipients)
+    public Optional<String> updateEscrow(FileClusterState state, AgeRecipients recipients)
             throws IOException, InterruptedException {
-        return new Escrow(store, layout).keep(home, recipients);
+        return new Escrow(store, layout).update(state, recipients);
     }
 
     /// Reports `escrow.age` if it differs from the last upload from this state directory.
-    public Optional<Unreadable> strangeEscrow(FileClusterState home) throws IOException {
-        return new Escrow(store, layout).strange(home);
+    public Optional<Unreadable> foreignEscrow(FileClusterState state) throws IOException {
+        return new Escrow(store, layout).foreign(state);
     }
 
     /// Records the start of a lineage. An existing record is not changed.
-    public void openLineage(LineageManifest card, SigningKey key)
+    public void openLineage(LineageManifest clusterManifest, SigningKey key)
             throws IOException, InterruptedException {
         store.put(
-                layout.lineage(card.lineage()),
-                ObjectSource.of(SignedJson.write(card.fields(), key)),
+                layout.lineage(clusterManifest.lineage()),
+                ObjectSource.of(SignedJson.write(clusterManifest.fields(), key)),
                 PutCondition.IF_ABSENT);
     }
 
@@ -182,19 +182,20 @@ public final class BackupRepository {
     ///   [Failure#WRONG_KEY] if no identity can decrypt it
     public void fetch(Manifest manifest, Path target, TransferListener listener)
             throws IOException, InterruptedException {
-        requireOpenable(manifest);
+        requireDecryptable(manifest);
         var partial = target.resolveSibling("." + target.getFileName() + ".partial");
         Files.deleteIfExists(partial);
         try {
-            listener.begun("fetching " + manifest.id(), manifest.stored().bytes());
+            listener.started("fetching " + manifest.id(), manifest.stored().bytes());
             var reader = new SnapshotDecoder(store, layout, manifest, identities);
             var damage = download(reader, partial, listener);
             if (damage.isEmpty()) {
-                listener.begun("checking " + manifest.id(), 0);
+                listener.started("checking " + manifest.id(), 0);
                 damage = reader.inspect(partial);
             }
             if (damage.isPresent()) {
-                throw damage.get().exception(manifest.id(), layout.cluster(), standIn(manifest));
+                throw damage.get()
+                        .exception(manifest.id(), layout.cluster(), alternative(manifest));
             }
             // An atomic move would overwrite a file that was created in the meantime.
             Files.move(partial, target);
@@ -204,24 +205,24 @@ public final class BackupRepository {
     }
 
     /// Returns the newest other backup that has the same signer and no known problems.
-    private Optional<BackupId> standIn(Manifest damaged) {
+    private Optional<BackupId> alternative(Manifest damaged) {
         try {
-            var all = catalogue();
+            var all = catalog();
             return all.backups().stream()
                     .filter(backup -> backup.manifest().equals(damaged))
                     .findFirst()
                     .flatMap(backup ->
-                            backup.signing() instanceof SignatureStatus.Signed(var signer)
+                            backup.signatureStatus() instanceof SignatureStatus.Signed(var signer)
                                     ? all.without(backup).latest(signer)
                                     : Optional.empty())
                     .map(Backup::id);
-        } catch (IOException | OperatorException away) {
+        } catch (IOException | OperatorException unavailable) {
             // Do not let this failure hide the corruption error.
             return Optional.empty();
         }
     }
 
-    private static Optional<Damage> download(
+    private static Optional<Corruption> download(
             SnapshotDecoder reader, Path file, TransferListener listener) throws IOException {
         var ownerOnly =
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
@@ -235,15 +236,15 @@ public final class BackupRepository {
     /// Checks that a backup can be decrypted, before any of it is downloaded.
     ///
     /// @throws OperatorException [Failure#WRONG_KEY] if no identity can decrypt it
-    public void requireOpenable(Manifest manifest) {
-        if (manifest.seal().isPresent()) {
+    public void requireDecryptable(Manifest manifest) {
+        if (manifest.encryption().isPresent()) {
             new KeyCheckValue(manifest, layout.cluster()).require(identities);
         }
     }
 
     /// Returns whether the backup is unencrypted or an identity is available.
-    public boolean openable(Manifest manifest) {
-        return manifest.seal().isEmpty() || identities.any();
+    public boolean decryptable(Manifest manifest) {
+        return manifest.encryption().isEmpty() || identities.any();
     }
 
     /// Checks a backup against its manifest.
@@ -251,7 +252,7 @@ public final class BackupRepository {
     /// @param level [VerificationLevel#CHECKSUM] reads the object; [VerificationLevel#STRUCTURE]
     ///   also decodes it into the scratch directory and checks the database file
     /// @return the corruption found, if any
-    public Optional<Damage> inspect(
+    public Optional<Corruption> inspect(
             Manifest manifest,
             VerificationLevel level,
             ScratchDirectory scratch,
@@ -263,64 +264,64 @@ public final class BackupRepository {
     /// An additional check of a snapshot file that passed the `structure` check. The file is
     /// deleted afterward.
     @FunctionalInterface
-    public interface CloserLook {
-        void at(Path file) throws IOException, InterruptedException;
+    public interface SnapshotInspector {
+        void inspect(Path file) throws IOException, InterruptedException;
     }
 
     /// Checks a backup against its manifest, then runs an additional check on the intact file.
-    public Optional<Damage> inspect(
+    public Optional<Corruption> inspect(
             Manifest manifest,
             VerificationLevel level,
             ScratchDirectory scratch,
             TransferListener listener,
-            CloserLook closer)
+            SnapshotInspector inspector)
             throws IOException, InterruptedException {
         var reader = new SnapshotDecoder(store, layout, manifest, identities);
         if (level == VerificationLevel.STRUCTURE) {
-            requireOpenable(manifest);
+            requireDecryptable(manifest);
         }
-        listener.begun("reading " + manifest.id(), manifest.stored().bytes());
+        listener.started("reading " + manifest.id(), manifest.stored().bytes());
         if (level != VerificationLevel.STRUCTURE) {
-            return manifest.seal().isPresent()
+            return manifest.encryption().isPresent()
                     ? reader.compareStored(listener)
                     : reader.copy(OutputStream.nullOutputStream(), listener);
         }
-        scratch.require(manifest.raw().bytes());
-        var file = scratch.file();
+        scratch.requireSpace(manifest.raw().bytes());
+        var file = scratch.newFile();
         try {
             var damage = download(reader, file, listener);
             if (damage.isPresent()) {
                 return damage;
             }
-            listener.begun("checking " + manifest.id(), 0);
-            var unsound = reader.inspect(file);
-            if (unsound.isEmpty()) {
-                closer.at(file);
+            listener.started("checking " + manifest.id(), 0);
+            var corruption = reader.inspect(file);
+            if (corruption.isEmpty()) {
+                inspector.inspect(file);
             }
-            return unsound;
+            return corruption;
         } finally {
             Files.deleteIfExists(file);
         }
     }
 
     /// Stores the result of a verification.
-    public void record(VerificationRecord proof, SigningKey key)
+    public void record(VerificationRecord verification, SigningKey key)
             throws IOException, InterruptedException {
         store.put(
-                layout.proof(proof),
-                ObjectSource.of(SignedJson.write(proof.fields(), key)),
+                layout.verification(verification),
+                ObjectSource.of(SignedJson.write(verification.fields(), key)),
                 PutCondition.IF_ABSENT);
     }
 
     /// Returns the verification and drill records that are untrusted, invalid or misplaced.
-    public List<Unreadable> strangeProofs(VerifyingKey trusted) throws IOException {
-        return new UntrustedRecords(store, layout, trusted).in(layout.proofs());
+    public List<Unreadable> untrustedRecords(VerifyingKey trusted) throws IOException {
+        return new UntrustedRecords(store, layout, trusted).in(layout.verifications());
     }
 
     /// Returns the verification records of one backup that are untrusted, invalid or misplaced.
-    public List<Unreadable> strangeProofs(VerifyingKey trusted, Manifest of) throws IOException {
+    public List<Unreadable> untrustedRecords(VerifyingKey trusted, Manifest of) throws IOException {
         return new UntrustedRecords(store, layout, trusted)
-                .in(layout.proofs(of.lineage(), of.id()));
+                .in(layout.verifications(of.lineage(), of.id()));
     }
 
     /// Checks directly whether the manifest exists, because listings can be stale.
@@ -366,7 +367,7 @@ public final class BackupRepository {
     public boolean held(Manifest manifest, VerifyingKey owner) throws IOException {
         var key = holdKey(manifest);
         return store.find(key).isPresent()
-                && RetentionHold.read(store, key, manifest.id(), owner).counts();
+                && RetentionHold.read(store, key, manifest.id(), owner).effective();
     }
 
     private ObjectKey holdKey(Manifest manifest) {
@@ -383,12 +384,12 @@ public final class BackupRepository {
     public void delete(Manifest manifest) throws IOException {
         store.delete(layout.manifest(manifest.lineage(), manifest.id()));
         store.delete(layout.data(manifest));
-        var proofs = new ArrayList<ObjectKey>();
-        try (var objects = store.list(layout.proofs(manifest.lineage(), manifest.id()))) {
-            objects.forEach(object -> proofs.add(object.key()));
+        var verifications = new ArrayList<ObjectKey>();
+        try (var objects = store.list(layout.verifications(manifest.lineage(), manifest.id()))) {
+            objects.forEach(object -> verifications.add(object.key()));
         }
-        for (var proof : proofs) {
-            store.delete(proof);
+        for (var verification : verifications) {
+            store.delete(verification);
         }
     }
 
@@ -400,7 +401,9 @@ public final class BackupRepository {
     public long deleteOrphans(List<Catalog.Orphan> orphans, Instant before) throws IOException {
         long freed = 0;
         for (var orphan : orphans) {
-            var place = RepositoryLayout.place(orphan.data(), layout.snapshots()).orElseThrow();
+            var place =
+                    RepositoryLayout.parseBackupKey(orphan.data(), layout.snapshots())
+                            .orElseThrow();
             // The listing can be stale: the manifest may exist by now, or the data may be deleted.
             if (orphan.modified().isBefore(before)
                     && store.find(layout.manifest(place.lineage(), place.id())).isEmpty()
@@ -423,8 +426,8 @@ public final class BackupRepository {
             Path file,
             SnapshotUploader.Draft draft,
             SigningKey key,
-            SnapshotUploader.Surroundings around)
+            SnapshotUploader.Context context)
             throws IOException, InterruptedException {
-        return new SnapshotUploader(store, layout, key).publish(file, draft, around);
+        return new SnapshotUploader(store, layout, key).publish(file, draft, context);
     }
 }

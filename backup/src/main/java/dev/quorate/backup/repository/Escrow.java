@@ -60,19 +60,19 @@ final class Escrow {
     /// digests are stored locally.
     ///
     /// @param content the digest of the plaintext and the recipients
-    /// @param sealed the digest of the encrypted object
-    private record Mark(String content, ContentDigest sealed) {
-        private static Path file(FileClusterState home) {
-            return home.directory().resolve("escrow.sha256");
+    /// @param encrypted the digest of the encrypted object
+    private record LastUpload(String content, ContentDigest encrypted) {
+        private static Path file(FileClusterState state) {
+            return state.directory().resolve("escrow.sha256");
         }
 
-        static Optional<Mark> read(FileClusterState home) throws IOException {
+        static Optional<LastUpload> read(FileClusterState state) throws IOException {
             try {
-                var lines = Files.readString(file(home), StandardCharsets.ISO_8859_1).lines();
+                var lines = Files.readString(file(state), StandardCharsets.ISO_8859_1).lines();
                 var parts = lines.toList();
                 return parts.size() == 3
                         ? Optional.of(
-                                new Mark(
+                                new LastUpload(
                                         parts.get(0),
                                         new ContentDigest(
                                                 parts.get(1), Long.parseLong(parts.get(2)))))
@@ -82,13 +82,13 @@ final class Escrow {
             }
         }
 
-        void write(FileClusterState home) throws IOException {
-            var text = "%s\n%s\n%d\n".formatted(content, sealed.sha256(), sealed.bytes());
-            DurableFiles.replace(file(home), text.getBytes(StandardCharsets.ISO_8859_1));
+        void write(FileClusterState state) throws IOException {
+            var text = "%s\n%s\n%d\n".formatted(content, encrypted.sha256(), encrypted.bytes());
+            DurableFiles.replace(file(state), text.getBytes(StandardCharsets.ISO_8859_1));
         }
 
-        static void forget(FileClusterState home) throws IOException {
-            DurableFiles.replace(file(home), new byte[0]);
+        static void clear(FileClusterState state) throws IOException {
+            DurableFiles.replace(file(state), new byte[0]);
         }
     }
 
@@ -97,48 +97,51 @@ final class Escrow {
     /// because it may hold the last copy.
     ///
     /// @return a warning if the stored escrow may be out of date
-    Optional<String> keep(FileClusterState home, AgeRecipients recipients)
+    Optional<String> update(FileClusterState state, AgeRecipients recipients)
             throws IOException, InterruptedException {
-        var content = tar(home);
+        var content = tar(state);
         var digest = digest(content, recipients);
-        var last = Mark.read(home);
-        if (last.isPresent() && last.get().content().equals(digest) && gives(last.get().sealed())) {
+        var last = LastUpload.read(state);
+        if (last.isPresent()
+                && last.get().content().equals(digest)
+                && storeMatches(last.get().encrypted())) {
             return Optional.empty();
         }
         var stored = store.find(layout.escrow()).isPresent();
-        var lost = stored ? lost(ClusterPki.open(home.pki())) : Optional.<String>empty();
-        if (lost.isPresent()) {
-            return lost.map(problem ->
+        var missingCaKey =
+                stored ? missingCaKey(ClusterPki.open(state.pki())) : Optional.<String>empty();
+        if (missingCaKey.isPresent()) {
+            return missingCaKey.map(problem ->
                     "escrow.age was not updated because it may hold the last copy of a CA key: "
                             + problem);
         }
-        var sealed = new ByteArrayOutputStream();
-        try (var out = recipients.seal(sealed)) {
+        var encrypted = new ByteArrayOutputStream();
+        try (var out = recipients.encrypt(encrypted)) {
             out.write(content);
         }
-        var bytes = sealed.toByteArray();
+        var bytes = encrypted.toByteArray();
         var sha256 = Sha256.newDigest();
         sha256.update(bytes);
-        var mark = new Mark(digest, ContentDigest.of(sha256, bytes.length));
+        var upload = new LastUpload(digest, ContentDigest.of(sha256, bytes.length));
         // Clear the digests first, so that a concurrent check or a crash does not make the new
         // object look foreign.
-        Mark.forget(home);
+        LastUpload.clear(state);
         store.put(layout.escrow(), ObjectSource.of(bytes), PutCondition.ALWAYS);
-        mark.write(home);
-        return gives(mark.sealed())
+        upload.write(state);
+        return storeMatches(upload.encrypted())
                 ? Optional.empty()
                 : Optional.of("escrow.age failed the read-back check after upload");
     }
 
     /// Reports the stored escrow if it differs from the last upload. A missing escrow is not
     /// reported, because the next backup uploads it again.
-    Optional<Unreadable> strange(FileClusterState home) throws IOException {
-        var last = Mark.read(home);
+    Optional<Unreadable> foreign(FileClusterState state) throws IOException {
+        var last = LastUpload.read(state);
         if (last.isEmpty()
-                || gives(last.get().sealed())
+                || storeMatches(last.get().encrypted())
                 || store.find(layout.escrow()).isEmpty()
                 // A concurrent backup replaced the escrow.
-                || !Mark.read(home).equals(last)) {
+                || !LastUpload.read(state).equals(last)) {
             return Optional.empty();
         }
         return Optional.of(
@@ -147,22 +150,22 @@ final class Escrow {
                         "differs from the escrow that this manager last uploaded"));
     }
 
-    private boolean gives(ContentDigest stored) throws IOException {
+    private boolean storeMatches(ContentDigest stored) throws IOException {
         try (var in =
                 new DigestingInput(
                         ByteStreams.limit(
                                 StoredInput.open(store, layout.escrow(), 0), stored.bytes() + 1),
                         TransferListener.none())) {
             return in.drain().equals(stored);
-        } catch (NoSuchFileException | UnreadableException lost) {
+        } catch (NoSuchFileException | UnreadableException missingCaKey) {
             return false;
         }
     }
 
-    private static Optional<String> lost(ClusterPki pki) throws IOException {
+    private static Optional<String> missingCaKey(ClusterPki pki) throws IOException {
         try {
-            pki.peerAuthority();
-            pki.clientAuthority();
+            pki.peerCa();
+            pki.clientCa();
             return Optional.empty();
         } catch (OperatorException unusable) {
             return Optional.of(unusable.problem());
@@ -180,9 +183,9 @@ final class Escrow {
         var bytes = new ByteArrayOutputStream();
         var tar = new TarArchiveOutputStream(bytes, "UTF-8");
         add(tar, new TarArchiveEntry(FileClusterState.MANAGER), cluster.manager());
-        var home = cluster.directory();
-        for (var file : files(home)) {
-            var name = home.relativize(file).toString();
+        var state = cluster.directory();
+        for (var file : files(state)) {
+            var name = state.relativize(file).toString();
             if (Files.isSymbolicLink(file)) {
                 var link = new TarArchiveEntry(name, TarArchiveEntry.LF_SYMLINK);
                 link.setLinkName(Files.readSymbolicLink(file).toString());
@@ -191,7 +194,7 @@ final class Escrow {
                 try {
                     add(tar, new TarArchiveEntry(name), Files.readAllBytes(file));
                 } catch (NoSuchFileException gone) {
-                    requirePassing(home, file, gone);
+                    requireTransient(state, file, gone);
                 }
             }
         }
@@ -212,10 +215,10 @@ final class Escrow {
 
     /// Lists the files to include. Symbolic links are included because they select the current
     /// version of each key pair.
-    private static List<Path> files(Path home) throws IOException {
+    private static List<Path> files(Path state) throws IOException {
         var files = new ArrayList<Path>();
         for (var part : PARTS) {
-            var at = home.resolve(part);
+            var at = state.resolve(part);
             if (Files.exists(at)) {
                 Files.walkFileTree(
                         at,
@@ -223,7 +226,7 @@ final class Escrow {
                             @Override
                             public FileVisitResult visitFile(
                                     Path file, BasicFileAttributes attributes) {
-                                if (!partial(file) && !file.equals(home.resolve(CACHE))) {
+                                if (!partial(file) && !file.equals(state.resolve(CACHE))) {
                                     files.add(file);
                                 }
                                 return FileVisitResult.CONTINUE;
@@ -232,7 +235,7 @@ final class Escrow {
                             @Override
                             public FileVisitResult visitFileFailed(Path file, IOException problem)
                                     throws IOException {
-                                requirePassing(home, file, problem);
+                                requireTransient(state, file, problem);
                                 return FileVisitResult.CONTINUE;
                             }
                         });
@@ -244,10 +247,10 @@ final class Escrow {
 
     /// Tolerates records and temporary files that disappear, since the daemon changes records and
     /// locks concurrently. Any other missing file is an error, because recovery needs every key.
-    private static void requirePassing(Path home, Path file, IOException problem)
+    private static void requireTransient(Path state, Path file, IOException problem)
             throws IOException {
         if (!(problem instanceof NoSuchFileException)
-                || !(partial(file) || file.startsWith(home.resolve(RECORDS)))) {
+                || !(partial(file) || file.startsWith(state.resolve(RECORDS)))) {
             throw problem;
         }
     }

@@ -27,9 +27,9 @@ import java.util.stream.Stream;
 /// Determines which cluster owns a repository and reads its `cluster.json`. The methods are
 /// documented in [BackupRepository].
 record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
-    Optional<ClusterManifest.Found> card() throws IOException {
+    Optional<ClusterManifest.Found> clusterManifest() throws IOException {
         try {
-            return Optional.of(readCard());
+            return Optional.of(readManifest());
         } catch (NoSuchFileException none) {
             return Optional.empty();
         } catch (DocumentException | UnreadableException damaged) {
@@ -37,85 +37,88 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
         }
     }
 
-    private ClusterManifest.Found readCard() throws IOException {
-        return ClusterManifest.read(SmallObject.read(store, layout.card()));
+    private ClusterManifest.Found readManifest() throws IOException {
+        return ClusterManifest.read(SmallObject.read(store, layout.clusterManifest()));
     }
 
     /// Treats an unreadable `cluster.json` as missing.
-    private Optional<ClusterManifest.Found> readableCard() throws IOException {
+    private Optional<ClusterManifest.Found> readableManifest() throws IOException {
         try {
-            return Optional.of(readCard());
+            return Optional.of(readManifest());
         } catch (NoSuchFileException | DocumentException | UnreadableException none) {
             return Optional.empty();
         }
     }
 
     Optional<VerifyingKey> namedSigner() throws IOException {
-        return readableCard()
+        return readableManifest()
                 .flatMap(found ->
-                        found.signing() instanceof SignatureStatus.Signed(var signer)
+                        found.signatureStatus() instanceof SignatureStatus.Signed(var signer)
                                 ? Optional.of(signer)
                                 : Optional.empty());
     }
 
     Optional<MemberId> onlyMember(VerifyingKey trusted) throws IOException {
-        return readableCard()
-                .filter(found -> found.signing().by(trusted))
-                .map(found -> found.card().members())
+        return readableManifest()
+                .filter(found -> found.signatureStatus().isSignedBy(trusted))
+                .map(found -> found.manifest().members())
                 .filter(members -> members.size() == 1)
                 .map(members -> members.getFirst().id());
     }
 
-    Optional<String> specification(VerifyingKey trusted) throws IOException {
-        return readableCard()
-                .filter(found -> found.signing().by(trusted))
-                .map(found -> found.card().specification());
+    Optional<String> spec(VerifyingKey trusted) throws IOException {
+        return readableManifest()
+                .filter(found -> found.signatureStatus().isSignedBy(trusted))
+                .map(found -> found.manifest().spec());
     }
 
-    Optional<Unreadable> strangeCard(VerifyingKey trusted) throws IOException {
+    Optional<Unreadable> untrustedClusterManifest(VerifyingKey trusted) throws IOException {
         try {
-            return readCard()
-                    .signing()
+            return readManifest()
+                    .signatureStatus()
                     .problem("the cluster manifest", trusted)
-                    .map(problem -> new Unreadable(layout.card(), problem));
+                    .map(problem -> new Unreadable(layout.clusterManifest(), problem));
         } catch (NoSuchFileException none) {
             return Optional.empty();
         } catch (DocumentException | UnreadableException damaged) {
             return Optional.of(
-                    new Unreadable(layout.card(), "cannot be read: " + damaged.getMessage()));
+                    new Unreadable(
+                            layout.clusterManifest(), "cannot be read: " + damaged.getMessage()));
         }
     }
 
-    Optional<Unreadable> claim(ClusterManifest card, SigningKey key)
+    Optional<Unreadable> claim(ClusterManifest clusterManifest, SigningKey key)
             throws IOException, InterruptedException {
-        var content = ObjectSource.of(SignedJson.write(card.fields(), key));
-        var strange = refuseOthers(card.uid(), key.verifyingKey());
-        if (store.find(layout.card()).isEmpty()) {
-            store.put(layout.card(), content, PutCondition.IF_ABSENT);
+        var content = ObjectSource.of(SignedJson.write(clusterManifest.fields(), key));
+        var untrusted = requireOwner(clusterManifest.uid(), key.verifyingKey());
+        if (store.find(layout.clusterManifest()).isEmpty()) {
+            store.put(layout.clusterManifest(), content, PutCondition.IF_ABSENT);
             // Another cluster may have claimed the repository first.
-            strange = refuseOthers(card.uid(), key.verifyingKey());
+            untrusted = requireOwner(clusterManifest.uid(), key.verifyingKey());
         }
-        if (strange.isPresent() || !card().orElseThrow().card().saysTheSameAs(card)) {
-            store.put(layout.card(), content, PutCondition.ALWAYS);
+        if (untrusted.isPresent()
+                || !clusterManifest().orElseThrow().manifest().sameContentAs(clusterManifest)) {
+            store.put(layout.clusterManifest(), content, PutCondition.ALWAYS);
         }
-        return strange;
+        return untrusted;
     }
 
     /// Anyone with write access can replace `cluster.json`, so an untrusted one decides ownership
     /// only if no backup is signed by this cluster. Without `cluster.json`, the backups decide.
-    Optional<Unreadable> refuseOthers(String uid, VerifyingKey own) throws IOException {
-        var strange = strangeCard(own);
-        if (strange.isPresent() || store.find(layout.card()).isEmpty()) {
+    Optional<Unreadable> requireOwner(String uid, VerifyingKey own) throws IOException {
+        var untrusted = untrustedClusterManifest(own);
+        if (untrusted.isPresent() || store.find(layout.clusterManifest()).isEmpty()) {
             var all = new CatalogReader(store, layout).read().backups();
-            if (all.stream().noneMatch(at -> at.signing().by(own))) {
-                card().map(found -> Stream.of(found.card().uid()))
+            if (all.stream().noneMatch(at -> at.signatureStatus().isSignedBy(own))) {
+                clusterManifest()
+                        .map(found -> Stream.of(found.manifest().uid()))
                         .orElseGet(() -> all.stream().map(at -> at.manifest().clusterUid()))
                         .filter(other -> !other.equals(uid))
                         .findFirst()
                         .ifPresent(other -> refuse(other, uid));
             }
         }
-        return strange;
+        return untrusted;
     }
 
     private void refuse(String other, String uid) {
@@ -133,7 +136,7 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
         return new OperatorException(
                 Failure.MISMATCH,
                 ErrorCode.STORE_DOCUMENT_DAMAGED,
-                "cannot read %s: %s".formatted(layout.card(), damaged.getMessage()),
+                "cannot read %s: %s".formatted(layout.clusterManifest(), damaged.getMessage()),
                 "Nothing was changed.",
                 "restore the object from a copy or an earlier version\nquorate backup list -c %s  # the backups are usable without it"
                         .formatted(layout.cluster()),

@@ -4,7 +4,7 @@ import com.github.luben.zstd.ZstdIOException;
 import com.github.luben.zstd.ZstdInputStream;
 import com.google.common.io.ByteStreams;
 
-import dev.quorate.backup.catalog.Damage;
+import dev.quorate.backup.catalog.Corruption;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -62,55 +62,55 @@ final class SnapshotDecoder {
     }
 
     /// Checks the digest of the stored object, which needs no identity.
-    Optional<Damage> compareStored(TransferListener listener) throws IOException {
+    Optional<Corruption> compareStored(TransferListener listener) throws IOException {
         try (var stored = stored(listener)) {
-            var there = stored.drain();
-            return there.equals(manifest.stored())
+            var actual = stored.drain();
+            return actual.equals(manifest.stored())
                     ? Optional.empty()
-                    : Optional.of(Damage.of(data, difference(there, manifest.stored())));
+                    : Optional.of(Corruption.of(data, difference(actual, manifest.stored())));
         } catch (NoSuchFileException gone) {
-            return Optional.of(Damage.of(data, "object not found"));
+            return Optional.of(Corruption.of(data, "object not found"));
         } catch (UnreadableException lost) {
-            return Optional.of(Damage.of(data, "cannot be read: " + lost.getMessage()));
+            return Optional.of(Corruption.of(data, "cannot be read: " + lost.getMessage()));
         }
     }
 
     /// Decrypts and decompresses the stored object into a sink.
     ///
     /// @return the corruption found, in which case the caller must discard the output
-    Optional<Damage> copy(OutputStream sink, TransferListener listener) throws IOException {
+    Optional<Corruption> copy(OutputStream sink, TransferListener listener) throws IOException {
         var raw = new DigestingOutput(sink::write);
         try (var stored = stored(listener)) {
-            var broken = unpack(stored, raw);
-            var there = stored.drain();
-            if (!there.equals(manifest.stored())) {
+            var broken = decode(stored, raw);
+            var actual = stored.drain();
+            if (!actual.equals(manifest.stored())) {
                 return Optional.of(
-                        Damage.of(
+                        Corruption.of(
                                 data,
-                                difference(there, manifest.stored())
+                                difference(actual, manifest.stored())
                                         + broken.map("; "::concat).orElse("")));
             }
-            return broken.or(() -> unpackedOtherwise(raw.digest()))
-                    .map(problem -> Damage.of(data, problem));
+            return broken.or(() -> rawMismatch(raw.digest()))
+                    .map(problem -> Corruption.of(data, problem));
         } catch (NoSuchFileException gone) {
-            return Optional.of(Damage.of(data, "object not found"));
+            return Optional.of(Corruption.of(data, "object not found"));
         } catch (UnreadableException lost) {
-            return Optional.of(Damage.of(data, "cannot be read: " + lost.getMessage()));
+            return Optional.of(Corruption.of(data, "cannot be read: " + lost.getMessage()));
         }
     }
 
-    private Optional<String> unpackedOtherwise(ContentDigest unpacked) {
-        return unpacked.equals(manifest.raw())
+    private Optional<String> rawMismatch(ContentDigest decoded) {
+        return decoded.equals(manifest.raw())
                 ? Optional.empty()
-                : Optional.of("after decompression, " + difference(unpacked, manifest.raw()));
+                : Optional.of("after decompression, " + difference(decoded, manifest.raw()));
     }
 
     /// @return why decoding failed, if it did
-    private Optional<String> unpack(DigestingInput stored, OutputStream sink) throws IOException {
+    private Optional<String> decode(DigestingInput stored, OutputStream sink) throws IOException {
         var buffer = new byte[COPY_BYTES];
         long bytes = 0;
-        try (var unpacked = new ZstdInputStream(opened(new Unclosed(stored)))) {
-            int read = unpacked.read(buffer);
+        try (var decoded = new ZstdInputStream(decrypted(new Unclosed(stored)))) {
+            int read = decoded.read(buffer);
             while (read >= 0) {
                 bytes += read;
                 if (bytes > manifest.raw().bytes()) {
@@ -119,7 +119,7 @@ final class SnapshotDecoder {
                                     .formatted(manifest.raw().bytes()));
                 }
                 sink.write(buffer, 0, read);
-                read = unpacked.read(buffer);
+                read = decoded.read(buffer);
             }
             return bytes == manifest.raw().bytes()
                     ? Optional.empty()
@@ -131,8 +131,8 @@ final class SnapshotDecoder {
         }
     }
 
-    private InputStream opened(InputStream stored) throws IOException {
-        return manifest.seal().isPresent() ? identities.open(stored) : stored;
+    private InputStream decrypted(InputStream stored) throws IOException {
+        return manifest.encryption().isPresent() ? identities.decrypt(stored) : stored;
     }
 
     private static String difference(ContentDigest found, ContentDigest expected) {
@@ -152,24 +152,25 @@ final class SnapshotDecoder {
 
     /// Checks the structure of a decoded snapshot file and compares its statistics with the
     /// manifest.
-    Optional<Damage> inspect(Path file) throws IOException, InterruptedException {
+    Optional<Corruption> inspect(Path file) throws IOException, InterruptedException {
         try (var snapshot = SnapshotFile.open(file)) {
             return switch (snapshot.verify(TrailerRule.REQUIRED)) {
-                case SnapshotVerdict.Sound(var report) -> compare(report);
-                case SnapshotVerdict.Unsound(var findings) -> {
+                case SnapshotVerdict.Intact(var report) -> compare(report);
+                case SnapshotVerdict.Corrupt(var findings) -> {
                     var first = findings.getFirst();
                     yield Optional.of(
-                            new Damage(data, first.toString(), OptionalLong.of(first.offset())));
+                            new Corruption(
+                                    data, first.toString(), OptionalLong.of(first.offset())));
                 }
             };
         } catch (SnapshotException unreadable) {
             var finding = unreadable.finding();
             return Optional.of(
-                    new Damage(data, finding.toString(), OptionalLong.of(finding.offset())));
+                    new Corruption(data, finding.toString(), OptionalLong.of(finding.offset())));
         }
     }
 
-    private Optional<Damage> compare(SnapshotReport report) {
+    private Optional<Corruption> compare(SnapshotReport report) {
         var same =
                 report.revision() == manifest.revision()
                         && report.compactRevision() == manifest.compactRevision()
@@ -178,7 +179,7 @@ final class SnapshotDecoder {
         return same
                 ? Optional.empty()
                 : Optional.of(
-                        Damage.of(
+                        Corruption.of(
                                 data,
                                 "snapshot has revision %d, compact revision %d, key count %d and HashKV %d, but the manifest says %d, %d, %d and %d"
                                         .formatted(

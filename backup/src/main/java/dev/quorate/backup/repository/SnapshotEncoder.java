@@ -61,11 +61,11 @@ final class SnapshotEncoder implements ObjectSource {
         var thread = Thread.ofPlatform().name("snapshot-check").daemon().start(check);
         try {
             if (draft.recipients().any()) {
-                try (var sealing = draft.recipients().seal(out)) {
-                    pack(sealing, check);
+                try (var encrypting = draft.recipients().encrypt(out)) {
+                    compress(encrypting, check);
                 }
             } else {
-                pack(out, check);
+                compress(out, check);
             }
         } finally {
             // Wait for the check even if interrupted, because the caller deletes the file next.
@@ -81,18 +81,18 @@ final class SnapshotEncoder implements ObjectSource {
     /// Compresses the file and checks that the disk returned the same bytes that were verified. A
     /// CRC is enough to detect disk faults; a second SHA-256 would add 20% to the backup time on
     /// CPUs without SHA instructions.
-    private void pack(OutputStream out, FutureTask<Checked> check)
+    private void compress(OutputStream out, FutureTask<Checked> check)
             throws IOException, InterruptedException {
         var buffer = new byte[READ_BYTES];
         try (var in = new CheckedInputStream(Files.newInputStream(file), new CRC32C());
-                var packed = new ZstdOutputStream(out, COMPRESSION_LEVEL)) {
-            packed.setChecksum(true);
+                var compressed = new ZstdOutputStream(out, COMPRESSION_LEVEL)) {
+            compressed.setChecksum(true);
             for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
-                packed.write(buffer, 0, read);
-                listener.moved(read);
+                compressed.write(buffer, 0, read);
+                listener.transferred(read);
             }
             if (!check.isDone()) {
-                listener.begun("checking", 0);
+                listener.started("checking", 0);
             }
             var found = outcome(check);
             if ((int) in.getChecksum().getValue() != found.report().snapshotCrc32c()

@@ -93,7 +93,7 @@ public final class SnapshotUploader {
     /// The collaborators of an upload.
     ///
     /// @param before called before each write to the store
-    public record Surroundings(Gate before, InstantSource clock, TransferListener listener) {}
+    public record Context(Gate before, InstantSource clock, TransferListener listener) {}
 
     /// A precondition that runs before a side effect and throws to prevent it.
     @FunctionalInterface
@@ -101,15 +101,15 @@ public final class SnapshotUploader {
         void pass() throws IOException;
     }
 
-    Manifest publish(Path file, Draft draft, Surroundings around)
+    Manifest publish(Path file, Draft draft, Context context)
             throws IOException, InterruptedException {
-        var sealed = draft.recipients().any();
-        var data = layout.data(draft.lineage(), draft.id(), sealed);
-        around.before().pass();
-        around.listener().begun("checking and uploading", Files.size(file));
-        var packing = new SnapshotEncoder(file, draft, layout.cluster(), around.listener());
-        var stored = upload(data, packing);
-        var difference = difference(data, packing, stored.bytes(), sealed, around.listener());
+        var encrypted = draft.recipients().any();
+        var data = layout.data(draft.lineage(), draft.id(), encrypted);
+        context.before().pass();
+        context.listener().started("checking and uploading", Files.size(file));
+        var encoder = new SnapshotEncoder(file, draft, layout.cluster(), context.listener());
+        var stored = upload(data, encoder);
+        var difference = difference(data, encoder, stored.bytes(), encrypted, context.listener());
         if (difference.isPresent()) {
             throw new OperatorException(
                     Failure.MISMATCH,
@@ -119,39 +119,39 @@ public final class SnapshotUploader {
                     "check the backup store and the local disk\nquorate backup now -c "
                             + layout.cluster());
         }
-        around.before().pass();
-        var manifest = manifest(draft, packing.checked(), stored, around.clock().instant());
+        context.before().pass();
+        var manifest = manifest(draft, encoder.checked(), stored, context.clock().instant());
         var manifestKey = layout.manifest(draft.lineage(), draft.id());
         var content = SignedJson.write(ManifestFormat.fields(manifest), key);
         if (!SmallObject.publish(store, manifestKey, content)) {
-            throw taken(manifestKey);
+            throw alreadyExists(manifestKey);
         }
         return manifest;
     }
 
-    private ContentDigest upload(ObjectKey data, SnapshotEncoder packing)
+    private ContentDigest upload(ObjectKey data, SnapshotEncoder encoder)
             throws IOException, InterruptedException {
-        return switch (store.put(data, packing, PutCondition.IF_ABSENT)) {
+        return switch (store.put(data, encoder, PutCondition.IF_ABSENT)) {
             case PutResult.Stored(var bytes, var sha256) -> new ContentDigest(sha256, bytes);
-            case PutResult.AlreadyThere(var existing) -> throw taken(existing.key());
+            case PutResult.AlreadyExists(var existing) -> throw alreadyExists(existing.key());
         };
     }
 
     private Optional<String> difference(
             ObjectKey data,
-            SnapshotEncoder packing,
+            SnapshotEncoder encoder,
             long bytes,
-            boolean sealed,
+            boolean encrypted,
             TransferListener listener)
             throws IOException {
-        var readBack = new ReadBackCheck(bytes, packing.sentCrc32c());
-        if (sealed) {
-            listener.begun("reading back", bytes);
-            return readBack.sealed(store, data, listener);
+        var readBack = new ReadBackCheck(bytes, encoder.sentCrc32c());
+        if (encrypted) {
+            listener.started("reading back", bytes);
+            return readBack.checkEncrypted(store, data, listener);
         }
-        long unpacked = packing.checked().raw().bytes();
-        listener.begun("reading back", unpacked);
-        return readBack.packed(store, data, unpacked, listener);
+        long rawBytes = encoder.checked().raw().bytes();
+        listener.started("reading back", rawBytes);
+        return readBack.checkCompressed(store, data, rawBytes, listener);
     }
 
     private Manifest manifest(Draft draft, Checked checked, ContentDigest stored, Instant now)
@@ -181,7 +181,7 @@ public final class SnapshotUploader {
                 checked.suspicions());
     }
 
-    private OperatorException taken(ObjectKey object) {
+    private OperatorException alreadyExists(ObjectKey object) {
         return new OperatorException(
                 Failure.FAILED,
                 ErrorCode.OBJECT_EXISTS,

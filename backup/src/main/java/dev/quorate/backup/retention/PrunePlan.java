@@ -5,8 +5,8 @@ import dev.quorate.backup.catalog.Catalog.Orphan;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.RecoveryWindow;
-import dev.quorate.backup.log.RecoveryWindow.Hole;
-import dev.quorate.backup.retention.RetentionCandidate.Standing;
+import dev.quorate.backup.log.RecoveryWindow.MissingRange;
+import dev.quorate.backup.retention.RetentionCandidate.VerificationState;
 import dev.quorate.backup.retention.RetentionPlan.Verdict;
 
 import java.time.Instant;
@@ -19,20 +19,20 @@ import java.util.Map;
 ///
 /// @param backups the decisions for backups that the cluster signed; other backups are never
 ///   touched
-/// @param own the catalog entries of those backups
+/// @param catalogEntries the catalog entries of those backups
 /// @param log the decisions for archive segments
 /// @param orphans data without a manifest that is old enough to remove
 /// @param before the recovery window now
 /// @param after the recovery window after the prune
 public record PrunePlan(
         RetentionPlan backups,
-        Map<RetentionCandidate, Backup> own,
+        Map<RetentionCandidate, Backup> catalogEntries,
         SegmentRetentionPlan log,
         List<Orphan> orphans,
         RecoveryWindow before,
         RecoveryWindow after) {
     public PrunePlan {
-        own = Map.copyOf(own);
+        catalogEntries = Map.copyOf(catalogEntries);
         orphans = List.copyOf(orphans);
     }
 
@@ -41,21 +41,21 @@ public record PrunePlan(
     }
 
     public Backup backup(Verdict verdict) {
-        var backup = own.get(verdict.backup());
+        var backup = catalogEntries.get(verdict.backup());
         if (backup == null) {
             throw new IllegalStateException("plan contains an unknown backup: " + verdict);
         }
         return backup;
     }
 
-    public List<Manifest> unnecessary() {
+    public List<Manifest> expired() {
         return backups.removed().stream().map(verdict -> backup(verdict).manifest()).toList();
     }
 
     /// Returns the revisions within the policy's recovery window that this plan would make
     /// unrestorable.
-    public List<Hole> lostOf(RetentionPolicy policy, Instant now) {
-        var all = own.keySet();
+    public List<MissingRange> lostWithinWindow(RetentionPolicy policy, Instant now) {
+        var all = catalogEntries.keySet();
         var start = policy.windowStart(all, now);
         return before.lostIn(after, "").stream()
                 .filter(lost ->
@@ -66,8 +66,8 @@ public record PrunePlan(
     }
 
     /// Returns true if this plan removes nothing beyond what the other plan removes.
-    public boolean within(PrunePlan other) {
-        return other.unnecessary().containsAll(unnecessary())
+    public boolean isSubsetOf(PrunePlan other) {
+        return other.expired().containsAll(expired())
                 && other.log().removed().containsAll(log.removed())
                 && other.orphans().containsAll(orphans);
     }
@@ -76,7 +76,7 @@ public record PrunePlan(
     public Map<LineageId, Manifest> anchors() {
         var anchors = new HashMap<LineageId, Manifest>();
         backups.kept().stream()
-                .filter(verdict -> verdict.backup().standing() == Standing.VERIFIED)
+                .filter(verdict -> verdict.backup().state() == VerificationState.VERIFIED)
                 .map(this::backup)
                 .sorted(Comparator.comparingLong(backup -> backup.manifest().revision()))
                 .forEach(backup -> anchors.put(backup.lineage(), backup.manifest()));

@@ -15,7 +15,7 @@ import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.repository.BackupDeleter;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader;
-import dev.quorate.backup.retention.RetentionCandidate.Standing;
+import dev.quorate.backup.retention.RetentionCandidate.VerificationState;
 import dev.quorate.certs.SigningKey;
 
 import java.io.IOException;
@@ -59,13 +59,14 @@ public final class Pruner {
     /// The result of a prune.
     ///
     /// @param bytes the total size of the removed objects
-    /// @param waiting the number of expired backups left for a later run
-    public record Done(List<Manifest> backups, int segments, int orphans, long bytes, int waiting) {
-        public Done {
+    /// @param postponed the number of expired backups left for a later run
+    public record Result(
+            List<Manifest> backups, int segments, int orphans, long bytes, int postponed) {
+        public Result {
             backups = List.copyOf(backups);
         }
 
-        public static final Done NOTHING = new Done(List.of(), 0, 0, 0, 0);
+        public static final Result NOTHING = new Result(List.of(), 0, 0, 0, 0);
     }
 
     /// Plans a prune without changing the store.
@@ -76,54 +77,56 @@ public final class Pruner {
         return plan(Instant.MAX);
     }
 
-    /// @param moment the cutoff; backups and changes from this time on are retained for now
-    private PrunePlan plan(Instant moment) throws IOException {
+    /// @param cutoff the cutoff; backups and changes from this time on are retained for now
+    private PrunePlan plan(Instant cutoff) throws IOException {
         var now = clock.instant();
-        var catalogue = backups.catalogue();
-        var segments = log.catalogue();
+        var catalog = backups.catalog();
+        var segments = log.catalog();
         var own =
-                catalogue.backups().stream()
-                        .filter(backup -> backup.signing().by(key.verifyingKey()))
+                catalog.backups().stream()
+                        .filter(backup -> backup.signatureStatus().isSignedBy(key.verifyingKey()))
                         .collect(Collectors.toMap(Pruner::candidate, Function.identity()));
-        var backupPlan = policy.plan(own.keySet(), now).upTo(moment);
+        var backupPlan = policy.plan(own.keySet(), now).upTo(cutoff);
         var start = policy.windowStart(own.keySet(), now);
         var logPlan =
                 SegmentRetentionPlan.of(
                         policy,
                         own.keySet(),
                         segments,
-                        start.isBefore(moment) ? start : moment,
+                        start.isBefore(cutoff) ? start : cutoff,
                         now);
         var plan =
                 new PrunePlan(
                         backupPlan,
                         own,
                         logPlan,
-                        catalogue.orphans().stream()
+                        catalog.orphans().stream()
                                 .filter(orphan ->
                                         orphan.modified().isBefore(now.minus(ORPHAN_AGE_MIN)))
                                 .toList(),
-                        RecoveryWindow.of(catalogue, segments, key.verifyingKey()),
-                        after(catalogue, segments, own, backupPlan, logPlan));
+                        RecoveryWindow.of(catalog, segments, key.verifyingKey()),
+                        after(catalog, segments, own, backupPlan, logPlan));
         requireWindow(plan, now);
         return plan;
     }
 
     private static RetentionCandidate candidate(Backup backup) {
-        var standing =
+        var state =
                 !backup.level().verified()
-                        ? Standing.UNVERIFIED
-                        : backup.manifest().suspect() ? Standing.SUSPECT : Standing.VERIFIED;
-        return new RetentionCandidate(backup.id(), backup.lineage(), standing, backup.held());
+                        ? VerificationState.UNVERIFIED
+                        : backup.manifest().suspect()
+                                ? VerificationState.SUSPECT
+                                : VerificationState.VERIFIED;
+        return new RetentionCandidate(backup.id(), backup.lineage(), state, backup.held());
     }
 
     private RecoveryWindow after(
-            Catalog catalogue,
+            Catalog catalog,
             LogCatalog segments,
             Map<RetentionCandidate, Backup> own,
             RetentionPlan plan,
             SegmentRetentionPlan logPlan) {
-        var left = catalogue;
+        var left = catalog;
         for (var verdict : plan.removed()) {
             var backup = own.get(verdict.backup());
             if (backup != null) {
@@ -135,7 +138,7 @@ public final class Pruner {
 
     /// Checks independently of the retention rules that the recovery window stays intact.
     private void requireWindow(PrunePlan plan, Instant now) {
-        var lost = plan.lostOf(policy, now);
+        var lost = plan.lostWithinWindow(policy, now);
         if (!lost.isEmpty()) {
             var first = lost.getFirst();
             throw new OperatorException(
@@ -156,10 +159,10 @@ public final class Pruner {
     /// nothing that was not in the confirmed plan.
     ///
     /// @throws OperatorException [Failure#REFUSED] if the new plan would remove more
-    public Done carryOutShown(PrunePlan shown, SnapshotUploader.Gate before)
+    public Result executeConfirmed(PrunePlan confirmed, SnapshotUploader.Gate before)
             throws IOException, InterruptedException {
         var plan = plan();
-        if (!plan.within(shown)) {
+        if (!plan.isSubsetOf(confirmed)) {
             throw new OperatorException(
                     Failure.REFUSED,
                     ErrorCode.CONFLICT,
@@ -168,26 +171,26 @@ public final class Pruner {
                     "Nothing was removed.",
                     "run the command again to review a new plan");
         }
-        return carryOut(plan, before);
+        return execute(plan, before);
     }
 
     /// Performs a plan.
     ///
     /// @param before checked before each side effect
     /// @throws OperatorException [Failure#REFUSED] if a backup that must be retained is missing
-    public Done carryOut(PrunePlan plan, SnapshotUploader.Gate before)
+    public Result execute(PrunePlan plan, SnapshotUploader.Gate before)
             throws IOException, InterruptedException {
-        return carryOut(plan, 0, before);
+        return execute(plan, 0, before);
     }
 
-    private Done carryOut(PrunePlan plan, int waiting, SnapshotUploader.Gate before)
+    private Result execute(PrunePlan plan, int waiting, SnapshotUploader.Gate before)
             throws IOException, InterruptedException {
         var removal = new BackupDeleter(backups, key.verifyingKey(), plan.anchors(), before);
         // Check before recording the gaps: once revisions are recorded as removed, their loss is no
         // longer reported.
-        removal.requireAnchors();
+        removal.requireRetained();
         recordGaps(plan, before);
-        var removed = removal.remove(plan.unnecessary());
+        var removed = removal.remove(plan.expired());
         var segments = removal.remove(log, plan.log().removed());
         long orphanBytes = 0;
         for (var orphan : plan.orphans()) {
@@ -195,7 +198,7 @@ public final class Pruner {
             orphanBytes +=
                     backups.deleteOrphans(List.of(orphan), clock.instant().minus(ORPHAN_AGE_MIN));
         }
-        return new Done(
+        return new Result(
                 removed,
                 segments.size(),
                 plan.orphans().size(),
@@ -247,17 +250,17 @@ public final class Pruner {
 
     /// Prunes on a schedule. If the plan is large enough to need confirmation, only its oldest part
     /// is performed.
-    public Done run(SnapshotUploader.Gate before) throws IOException, InterruptedException {
+    public Result run(SnapshotUploader.Gate before) throws IOException, InterruptedException {
         var plan = plan();
         if (plan.nothingToDo()) {
-            return Done.NOTHING;
+            return Result.NOTHING;
         }
-        var waitingFrom = plan.backups().waitingFrom();
+        var waitingFrom = plan.backups().postponedFrom();
         if (waitingFrom.isEmpty()) {
-            return carryOut(plan, before);
+            return execute(plan, before);
         }
         var beginning = plan(waitingFrom.get());
         int waiting = plan.backups().removed().size() - beginning.backups().removed().size();
-        return carryOut(beginning, waiting, before);
+        return execute(beginning, waiting, before);
     }
 }

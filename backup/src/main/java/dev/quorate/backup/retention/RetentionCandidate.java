@@ -6,9 +6,10 @@ import dev.quorate.backup.format.LineageId;
 /// A backup as input to the retention policy. Backups from other signers are never candidates.
 ///
 /// @param held true if a hold exempts the backup from retention
-public record RetentionCandidate(BackupId id, LineageId lineage, Standing standing, boolean held) {
+public record RetentionCandidate(
+        BackupId id, LineageId lineage, VerificationState state, boolean held) {
     /// The verification state of a backup.
-    public enum Standing {
+    public enum VerificationState {
         VERIFIED,
         /// Possibly taken from a cluster that had lost its data. It never supersedes another
         /// backup.
@@ -18,13 +19,13 @@ public record RetentionCandidate(BackupId id, LineageId lineage, Standing standi
     }
 
     boolean verified() {
-        return standing == Standing.VERIFIED;
+        return state == VerificationState.VERIFIED;
     }
 
     /// Returns this candidate as if it had passed verification.
-    RetentionCandidate ifWhole() {
-        return standing == Standing.UNVERIFIED
-                ? new RetentionCandidate(id, lineage, Standing.VERIFIED, held)
+    RetentionCandidate asIfVerified() {
+        return state == VerificationState.UNVERIFIED
+                ? new RetentionCandidate(id, lineage, VerificationState.VERIFIED, held)
                 : this;
     }
 }

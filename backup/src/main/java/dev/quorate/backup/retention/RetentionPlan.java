@@ -39,7 +39,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
     /// policy.
     ///
     /// @return the time from which backups are left for a later run; empty if none are
-    public Optional<Instant> waitingFrom() {
+    public Optional<Instant> postponedFrom() {
         if (!removesMoreThanHalf()) {
             return Optional.empty();
         }
@@ -52,11 +52,11 @@ public record RetentionPlan(List<Verdict> verdicts) {
     }
 
     /// Returns a copy that retains all backups taken at or after the given time.
-    public RetentionPlan upTo(Instant moment) {
+    public RetentionPlan upTo(Instant cutoff) {
         return new RetentionPlan(
                 verdicts.stream()
                         .map(verdict ->
-                                verdict.kept() || verdict.backup().id().takenAt().isBefore(moment)
+                                verdict.kept() || verdict.backup().id().takenAt().isBefore(cutoff)
                                         ? verdict
                                         : new Verdict(
                                                 verdict.backup(),

@@ -2,7 +2,7 @@ package dev.quorate.backup.retention;
 
 import dev.quorate.Text;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.retention.RetentionCandidate.Standing;
+import dev.quorate.backup.retention.RetentionCandidate.VerificationState;
 import dev.quorate.backup.retention.RetentionPlan.Verdict;
 
 import java.time.DayOfWeek;
@@ -55,21 +55,22 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
     public RetentionPlan plan(Collection<RetentionCandidate> all, Instant now) {
         var start = windowStart(all, now);
         var chosen = choose(List.copyOf(all), start);
-        var ifWhole = choose(all.stream().map(RetentionCandidate::ifWhole).toList(), start);
+        var ifAllVerified =
+                choose(all.stream().map(RetentionCandidate::asIfVerified).toList(), start);
         return new RetentionPlan(
                 all.stream()
                         .sorted(BY_TIME)
-                        .map(candidate -> verdict(candidate, chosen, ifWhole, now))
+                        .map(candidate -> verdict(candidate, chosen, ifAllVerified, now))
                         .toList());
     }
 
-    private Chosen choose(List<RetentionCandidate> all, Instant start) {
+    private Selection choose(List<RetentionCandidate> all, Instant start) {
         var verified =
                 all.stream()
                         .filter(RetentionCandidate::verified)
                         .sorted(BY_TIME.reversed())
                         .toList();
-        return new Chosen(
+        return new Selection(
                 all,
                 Set.copyOf(verified.stream().limit(keep).toList()),
                 newestOfEach(verified, daily, RetentionPolicy::day),
@@ -83,7 +84,7 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
     /// @param all the candidates
     /// @param before the newest backup from before the window, which was used to measure the
     ///   window's length
-    private record Chosen(
+    private record Selection(
             List<RetentionCandidate> all,
             Set<RetentionCandidate> newest,
             Set<RetentionCandidate> daily,
@@ -173,15 +174,15 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
         return day(time).with(TemporalAdjusters.previousOrSame(DayOfWeek.MONDAY));
     }
 
-    /// @param ifWhole the selection if all backups had passed verification. A backup may have been
-    ///   unreadable only temporarily, so it is retained as long as a verified one would be, but
-    ///   supersedes no other backup.
+    /// @param ifAllVerified the selection if all backups had passed verification. A backup may have
+    ///   been unreadable only temporarily, so it is retained as long as a verified one would be,
+    ///   but supersedes no other backup.
     private Verdict verdict(
-            RetentionCandidate candidate, Chosen chosen, Chosen ifWhole, Instant now) {
+            RetentionCandidate candidate, Selection chosen, Selection ifAllVerified, Instant now) {
         var why = reasonToKeep(candidate, chosen, now);
-        if (why.isEmpty() && candidate.standing() == Standing.UNVERIFIED) {
+        if (why.isEmpty() && candidate.state() == VerificationState.UNVERIFIED) {
             why =
-                    reasonToKeep(candidate.ifWhole(), ifWhole, now)
+                    reasonToKeep(candidate.asIfVerified(), ifAllVerified, now)
                             .map(reason -> "failed verification, but " + reason);
         }
         return why.isPresent()
@@ -190,7 +191,7 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
     }
 
     private Optional<String> reasonToKeep(
-            RetentionCandidate candidate, Chosen chosen, Instant now) {
+            RetentionCandidate candidate, Selection chosen, Instant now) {
         var all = chosen.all();
         var anchor = anchor(candidate.lineage(), all);
         if (candidate.held()) {
@@ -232,7 +233,7 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
 
     private String reasonToRemove(RetentionCandidate candidate) {
         var why =
-                switch (candidate.standing()) {
+                switch (candidate.state()) {
                     case VERIFIED -> "not among " + kept();
                     case SUSPECT -> "suspect";
                     case UNVERIFIED -> "failed verification";
@@ -256,7 +257,7 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
         return all.stream()
                 .filter(other -> other.lineage().equals(lineage))
                 .max(BY_TIME)
-                .filter(last -> last.standing() == Standing.SUSPECT)
+                .filter(last -> last.state() == VerificationState.SUSPECT)
                 .isPresent();
     }
 

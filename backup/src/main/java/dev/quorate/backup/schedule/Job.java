@@ -21,35 +21,35 @@ public interface Job {
 
     /// The outcome of a job that ran to completion.
     ///
-    /// @param well true if it succeeded, false if it ended with a warning
-    /// @param note a sentence that says what was done or found
+    /// @param succeeded true if it succeeded, false if it ended with a warning
+    /// @param message a sentence that says what was done or found
     /// @param remedy a suggested command; may be empty
-    record Outcome(boolean well, String note, String remedy) {
-        public static Outcome well(String note) {
-            return new Outcome(true, note, "");
+    record Outcome(boolean succeeded, String message, String remedy) {
+        public static Outcome succeeded(String message) {
+            return new Outcome(true, message, "");
         }
 
-        public static Outcome found(String note, String remedy) {
-            return new Outcome(false, note, remedy);
+        public static Outcome warning(String message, String remedy) {
+            return new Outcome(false, message, remedy);
         }
     }
 
     /// The context of one run.
     ///
-    /// @param hold the lock for the job type's role; check it before each side effect
+    /// @param lock the lock for the job type's role; check it before each side effect
     /// @param interruptedAt the start time of an earlier, interrupted attempt, whose completed work
     ///   need not be repeated
     record Task(
             Cluster cluster,
             JobType kind,
-            HeldLock hold,
+            HeldLock lock,
             Optional<Instant> interruptedAt,
             Begin begin) {
         /// Yields to a waiting command. Long jobs call this before each small unit of work.
         ///
         /// @throws OperatorException if the lock was lost, or a command is waiting for it
-        public void checkAndGiveWay() throws IOException {
-            hold.check();
+        public void checkLockAndYield() throws IOException {
+            lock.check();
             if (cluster.state().locks().claimant(kind.role()).isPresent()) {
                 throw new OperatorException(
                         Failure.BUSY,

@@ -9,20 +9,20 @@ import java.time.Instant;
 /// @param kind a [JobType#text]
 /// @param reason a [ScheduleDecision.Reason#text]
 /// @param result [#SUCCEEDED], [#WARNING], [#FAILED] or [#DEFERRED]
-/// @param note a description of the work or the problem
+/// @param message a description of the work or the problem
 /// @param remedy a suggested command; may be empty
-/// @param person the user who started the run
+/// @param user the user who started the run
 public record JobRun(
         int format,
         String kind,
         Instant slot,
         String reason,
-        @JsonProperty("startedAt") Instant begunAt,
+        @JsonProperty("startedAt") Instant startedAt,
         Instant endedAt,
         String result,
-        @JsonProperty("message") String note,
+        @JsonProperty("message") String message,
         String remedy,
-        @JsonProperty("user") String person) {
+        @JsonProperty("user") String user) {
     public static final int FORMAT = 1;
     public static final String SUCCEEDED = "succeeded";
     public static final String WARNING = "warning";

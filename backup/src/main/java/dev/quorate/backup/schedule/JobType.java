@@ -13,13 +13,13 @@ import java.util.Optional;
 public enum JobType {
     SNAPSHOT("snapshot", "take a snapshot") {
         @Override
-        public Optional<CronSchedule> timetable(ClusterSpec spec) {
+        public Optional<CronSchedule> schedule(ClusterSpec spec) {
             return spec.backup().snapshots();
         }
     },
     RETENTION("retention", "prune expired backups") {
         @Override
-        public Optional<CronSchedule> timetable(ClusterSpec spec) {
+        public Optional<CronSchedule> schedule(ClusterSpec spec) {
             var grows =
                     spec.backup().snapshots().isPresent() || spec.backup().archive().isPresent();
             return grows ? Optional.of(DAILY) : Optional.empty();
@@ -27,13 +27,13 @@ public enum JobType {
     },
     VERIFICATION("verification", "verify a share of the stored backups") {
         @Override
-        public Optional<CronSchedule> timetable(ClusterSpec spec) {
-            return spec.backup().verification().map(VerificationSettings::timetable);
+        public Optional<CronSchedule> schedule(ClusterSpec spec) {
+            return spec.backup().verification().map(VerificationSettings::schedule);
         }
     },
     DRILL("drill", "test a restore in a temporary cluster") {
         @Override
-        public Optional<CronSchedule> timetable(ClusterSpec spec) {
+        public Optional<CronSchedule> schedule(ClusterSpec spec) {
             return spec.drills();
         }
     };
@@ -43,21 +43,21 @@ public enum JobType {
             new CronSchedule(Cron.parse("15 5 * * *"), ZoneId.of("UTC"));
 
     private final String text;
-    private final String meaning;
+    private final String description;
 
-    JobType(String text, String meaning) {
+    JobType(String text, String description) {
         this.text = text;
-        this.meaning = meaning;
+        this.description = description;
     }
 
     /// Returns the cluster's schedule for this job, or empty if it has none.
-    public abstract Optional<CronSchedule> timetable(ClusterSpec spec);
+    public abstract Optional<CronSchedule> schedule(ClusterSpec spec);
 
     /// Returns the role of the lock that the job takes.
     public Role role() {
         return switch (this) {
             case SNAPSHOT, RETENTION -> Role.BACKUP;
-            case VERIFICATION, DRILL -> Role.REVIEW;
+            case VERIFICATION, DRILL -> Role.VERIFY;
         };
     }
 
@@ -67,7 +67,7 @@ public enum JobType {
     }
 
     /// Returns a short description of the job.
-    public String meaning() {
-        return meaning;
+    public String description() {
+        return description;
     }
 }

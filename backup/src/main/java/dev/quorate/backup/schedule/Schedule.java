@@ -20,12 +20,12 @@ import java.util.stream.Stream;
 /// @param createdAt the cluster's creation time; nothing was due before it
 public record Schedule(
         JobType kind,
-        CronSchedule timetable,
+        CronSchedule cronSchedule,
         Instant createdAt,
-        ScheduleStatus standing,
-        SchedulePause order) {
+        ScheduleStatus status,
+        SchedulePause pauseState) {
     /// The interval at which a deferred run is retried.
-    public static final Duration LOOK_AGAIN = Duration.ofSeconds(10);
+    public static final Duration DEFERRAL_RETRY_INTERVAL = Duration.ofSeconds(10);
 
     private static final Duration RETRY_FIRST = Duration.ofMinutes(1);
     private static final Duration RETRY_MAX = Duration.ofMinutes(30);
@@ -39,13 +39,13 @@ public record Schedule(
     private static final Duration CLOCK_BACK_MAX = Duration.ofHours(1);
 
     public ScheduleDecision at(Instant now) {
-        if (order.pause().isPresent()) {
+        if (pauseState.pause().isPresent()) {
             return new Paused();
         }
         var base = base(now);
-        var slot = timetable.latest(base, now);
+        var slot = cronSchedule.latest(base, now);
         if (slot.isEmpty()) {
-            return timetable
+            return cronSchedule
                     .nextAfter(base.isAfter(now) ? base : now)
                     .<ScheduleDecision>map(Later::new)
                     .orElseGet(Never::new);
@@ -53,7 +53,7 @@ public record Schedule(
         var notBefore = notBefore(slot.get(), now);
         if (notBefore.isAfter(now)) {
             return new Later(
-                    timetable
+                    cronSchedule
                             .nextAfter(now)
                             .filter(next -> next.isBefore(notBefore))
                             .orElse(notBefore));
@@ -63,12 +63,12 @@ public record Schedule(
 
     /// Returns the next slot, ignoring catch-up runs, or empty while paused.
     public Optional<Instant> nextAfter(Instant now) {
-        return order.pause().isPresent() ? Optional.empty() : timetable.nextAfter(now);
+        return pauseState.pause().isPresent() ? Optional.empty() : cronSchedule.nextAfter(now);
     }
 
     /// Returns the time up to which all slots are completed or not required.
     private Instant base(Instant now) {
-        return Stream.of(Optional.of(createdAt), order.resumedAt(), standing.settled())
+        return Stream.of(Optional.of(createdAt), pauseState.resumedAt(), status.completedSlot())
                 .flatMap(Optional::stream)
                 .filter(time -> !time.isAfter(now.plus(CLOCK_BACK_MAX)))
                 .max(Comparator.naturalOrder())
@@ -76,14 +76,14 @@ public record Schedule(
     }
 
     private Instant notBefore(Instant slot, Instant now) {
-        if (standing.putOffAt().isPresent()) {
-            return after(standing.putOffAt().get(), LOOK_AGAIN, now);
+        if (status.deferredAt().isPresent()) {
+            return after(status.deferredAt().get(), DEFERRAL_RETRY_INTERVAL, now);
         }
-        var problem = standing.problem();
-        if (standing.failures() == 0 || problem.isEmpty() || slot.isAfter(problem.get().slot())) {
+        var problem = status.problem();
+        if (status.failures() == 0 || problem.isEmpty() || slot.isAfter(problem.get().slot())) {
             return slot;
         }
-        return after(problem.get().at(), backOff(standing.failures()), now);
+        return after(problem.get().at(), backOff(status.failures()), now);
     }
 
     /// Returns the end of a delay. If the clock has moved back to before its start, the delay is
@@ -98,15 +98,15 @@ public record Schedule(
     }
 
     private Reason reason(Instant slot, Instant now) {
-        if (standing.attempt().isPresent()) {
+        if (status.attempt().isPresent()) {
             return Reason.INTERRUPTED;
         }
-        if (standing.putOffAt().isPresent()) {
-            return Reason.PUT_OFF;
+        if (status.deferredAt().isPresent()) {
+            return Reason.DEFERRED;
         }
-        if (standing.failures() > 0) {
+        if (status.failures() > 0) {
             return Reason.RETRY;
         }
-        return slot.plus(LATE).isBefore(now) ? Reason.MADE_UP : Reason.ON_TIME;
+        return slot.plus(LATE).isBefore(now) ? Reason.CATCH_UP : Reason.SCHEDULED;
     }
 }

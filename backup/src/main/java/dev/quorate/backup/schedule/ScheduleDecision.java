@@ -20,26 +20,26 @@ public sealed interface ScheduleDecision {
 
     /// The reason for a run.
     enum Reason {
-        ON_TIME,
+        SCHEDULED,
         /// The slot was missed, for example because no daemon was running.
-        MADE_UP,
+        CATCH_UP,
         /// An earlier attempt started, but its process exited.
         INTERRUPTED,
         /// An earlier attempt was deferred.
-        PUT_OFF,
+        DEFERRED,
         RETRY,
         /// An operator started the run.
-        ASKED;
+        MANUAL;
 
         /// Returns the value used in output and stored records.
         public String text() {
             return switch (this) {
-                case ON_TIME -> "scheduled";
-                case MADE_UP -> "catch-up";
+                case SCHEDULED -> "scheduled";
+                case CATCH_UP -> "catch-up";
                 case INTERRUPTED -> "interrupted";
-                case PUT_OFF -> "deferred";
+                case DEFERRED -> "deferred";
                 case RETRY -> "retry";
-                case ASKED -> "manual";
+                case MANUAL -> "manual";
             };
         }
     }

@@ -12,7 +12,7 @@ import java.util.Optional;
 public record SchedulePause(Optional<Pause> pause, Optional<Instant> resumedAt) {
     public static final SchedulePause NONE = new SchedulePause(Optional.empty(), Optional.empty());
 
-    public record Pause(@JsonProperty("user") String person, String reason, Instant since) {}
+    public record Pause(@JsonProperty("user") String user, String reason, Instant since) {}
 
     public SchedulePause paused(Pause by) {
         return new SchedulePause(Optional.of(by), resumedAt);

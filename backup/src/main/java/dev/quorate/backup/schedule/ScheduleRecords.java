@@ -16,7 +16,7 @@ import java.util.TreeMap;
 
 /// Stores a cluster's schedule state in `records/`: the status of each schedule, the pauses, and a
 /// size-limited log of runs. Only the holder of a job's lock writes its status.
-public record ScheduleRecords(FileClusterState home) {
+public record ScheduleRecords(FileClusterState state) {
 
     record Pauses(int format, Map<String, SchedulePause> pauses) {}
 
@@ -30,34 +30,34 @@ public record ScheduleRecords(FileClusterState home) {
     }
 
     public Optional<Schedule> schedule(JobType kind, ClusterSpec spec) throws IOException {
-        var timetable = kind.timetable(spec);
-        return timetable.isEmpty()
+        var cronSchedule = kind.schedule(spec);
+        return cronSchedule.isEmpty()
                 ? Optional.empty()
                 : Optional.of(
                         new Schedule(
                                 kind,
-                                timetable.get(),
-                                home.record().createdAt(),
-                                standing(kind),
-                                order(kind)));
+                                cronSchedule.get(),
+                                state.record().createdAt(),
+                                status(kind),
+                                pauseState(kind)));
     }
 
-    ScheduleStatus standing(JobType kind) throws IOException {
+    ScheduleStatus status(JobType kind) throws IOException {
         return read(statusFile(kind), ScheduleStatus.class).orElse(ScheduleStatus.NEW);
     }
 
-    void write(JobType kind, ScheduleStatus standing) throws IOException {
-        new RecordFile<>(statusFile(kind), ScheduleStatus.class).createDirectory().write(standing);
+    void write(JobType kind, ScheduleStatus status) throws IOException {
+        new RecordFile<>(statusFile(kind), ScheduleStatus.class).createDirectory().write(status);
     }
 
-    SchedulePause order(JobType kind) throws IOException {
+    SchedulePause pauseState(JobType kind) throws IOException {
         return pauses().getOrDefault(kind.text(), SchedulePause.NONE);
     }
 
     /// Stores a schedule's pause state. Callers must not write concurrently.
-    public void write(JobType kind, SchedulePause order) throws IOException {
+    public void write(JobType kind, SchedulePause pauseState) throws IOException {
         var pauses = new TreeMap<>(pauses());
-        pauses.put(kind.text(), order);
+        pauses.put(kind.text(), pauseState);
         new RecordFile<>(pausesFile(), Pauses.class).createDirectory().write(new Pauses(1, pauses));
     }
 
@@ -67,7 +67,7 @@ public record ScheduleRecords(FileClusterState home) {
 
     /// Returns stamps that change whenever a file that affects scheduling changes.
     public List<FileStamp> stamp() throws IOException {
-        var stamps = new ArrayList<>(home.stamp());
+        var stamps = new ArrayList<>(state.stamp());
         for (var kind : JobType.values()) {
             stamps.add(FileStamp.of(statusFile(kind)));
         }
@@ -76,7 +76,7 @@ public record ScheduleRecords(FileClusterState home) {
     }
 
     void append(JobRun run) throws IOException {
-        try (var _ = home.appending()) {
+        try (var _ = state.appendLock()) {
             runLog().append(run);
         }
     }
@@ -103,6 +103,6 @@ public record ScheduleRecords(FileClusterState home) {
     }
 
     private Path records() {
-        return home.directory().resolve("records");
+        return state.directory().resolve("records");
     }
 }

@@ -33,18 +33,18 @@ public final class ScheduleRunner {
     private final Cluster cluster;
     private final ScheduleRecords records;
     private final JobType kind;
-    private final Job work;
-    private final String person;
+    private final Job job;
+    private final String user;
     private final InstantSource clock;
 
-    /// @param person the user shown to others who find the cluster locked
+    /// @param user the user shown to others who find the cluster locked
     public ScheduleRunner(
-            Cluster cluster, JobType kind, Job work, String person, InstantSource clock) {
+            Cluster cluster, JobType kind, Job job, String user, InstantSource clock) {
         this.cluster = cluster;
         this.records = new ScheduleRecords(cluster.state());
         this.kind = kind;
-        this.work = work;
-        this.person = person;
+        this.job = job;
+        this.user = user;
         this.clock = clock;
     }
 
@@ -56,9 +56,9 @@ public final class ScheduleRunner {
         if (due().isEmpty()) {
             return Optional.empty();
         }
-        try (var hold = cluster.state().locks().takeYielding(kind.role(), description(), person)) {
+        try (var lock = cluster.state().locks().takeYielding(kind.role(), description(), user)) {
             var due = due();
-            return due.isEmpty() ? Optional.empty() : Optional.of(run(hold, due.get()));
+            return due.isEmpty() ? Optional.empty() : Optional.of(run(lock, due.get()));
         } catch (OperatorException busy) {
             if (busy.failure() != Failure.BUSY || busy.code() == ErrorCode.LOCK_LOST) {
                 throw busy;
@@ -70,11 +70,11 @@ public final class ScheduleRunner {
 
     /// Runs the job now, at an operator's request.
     ///
-    /// @param patience the time to wait for the lock
+    /// @param lockTimeout the time to wait for the lock
     /// @throws OperatorException if the cluster is locked or the job failed
-    public JobRun runNow(Duration patience) throws IOException, InterruptedException {
-        try (var hold = cluster.lock(kind.role(), description(), person, patience)) {
-            return run(hold, new Now(clock.instant(), Reason.ASKED));
+    public JobRun runNow(Duration lockTimeout) throws IOException, InterruptedException {
+        try (var lock = cluster.lock(kind.role(), description(), user, lockTimeout)) {
+            return run(lock, new Now(clock.instant(), Reason.MANUAL));
         }
     }
 
@@ -89,43 +89,43 @@ public final class ScheduleRunner {
                 : Optional.empty();
     }
 
-    private JobRun run(HeldLock hold, Now due) throws IOException, InterruptedException {
-        var before = records.standing(kind);
+    private JobRun run(HeldLock lock, Now due) throws IOException, InterruptedException {
+        var before = records.status(kind);
         var slot = due.slot();
         var started = clock.instant();
-        var interrupted = before.attempt().map(ScheduleStatus.Attempt::begunAt);
+        var interrupted = before.attempt().map(ScheduleStatus.Attempt::startedAt);
         var task =
                 new Task(
                         cluster,
                         kind,
-                        hold,
+                        lock,
                         interrupted,
                         () -> {
-                            hold.check();
-                            records.write(kind, before.begun(slot, interrupted.orElse(started)));
+                            lock.check();
+                            records.write(kind, before.started(slot, interrupted.orElse(started)));
                         });
-        var manual = due.reason() == Reason.ASKED;
+        var manual = due.reason() == Reason.MANUAL;
         try {
-            var outcome = work.run(task);
-            return end(hold, due, started, ended(before, slot, started, outcome), outcome);
+            var outcome = job.run(task);
+            return end(lock, due, started, ended(before, slot, started, outcome), outcome);
         } catch (OperatorException problem) {
             if (problem.code() == ErrorCode.LOCK_LOST) {
                 throw problem;
             }
-            var run = end(hold, due, started, before, problem);
+            var run = end(lock, due, started, before, problem);
             if (manual) {
                 throw problem;
             }
             return run;
         } catch (IOException problem) {
-            var run = end(hold, due, started, before, failed(problem));
+            var run = end(lock, due, started, before, failed(problem));
             if (manual) {
                 throw problem;
             }
             return run;
         } catch (RuntimeException unexpected) {
             // Record the failure for operators, and rethrow it so that the stack trace is logged.
-            end(hold, due, started, before, failed(unexpected));
+            end(lock, due, started, before, failed(unexpected));
             throw unexpected;
         }
     }
@@ -133,9 +133,9 @@ public final class ScheduleRunner {
     private ScheduleStatus ended(
             ScheduleStatus before, Instant slot, Instant started, Outcome outcome) {
         var now = clock.instant();
-        return outcome.well()
-                ? before.done(slot, started, now, outcome.note())
-                : before.found(slot, now, outcome.note(), outcome.remedy());
+        return outcome.succeeded()
+                ? before.succeeded(slot, started, now, outcome.message())
+                : before.warning(slot, now, outcome.message(), outcome.remedy());
     }
 
     private static OperatorException failed(Exception problem) {
@@ -149,35 +149,41 @@ public final class ScheduleRunner {
     }
 
     private JobRun end(
-            HeldLock hold, Now due, Instant started, ScheduleStatus after, Outcome outcome)
+            HeldLock lock, Now due, Instant started, ScheduleStatus after, Outcome outcome)
             throws IOException {
-        var result = outcome.well() ? JobRun.SUCCEEDED : JobRun.WARNING;
+        var result = outcome.succeeded() ? JobRun.SUCCEEDED : JobRun.WARNING;
         return write(
-                hold, after, entry(due, started, result, outcome.note(), outcome.remedy()), true);
+                lock,
+                after,
+                entry(due, started, result, outcome.message(), outcome.remedy()),
+                true);
     }
 
     private JobRun end(
-            HeldLock hold,
+            HeldLock lock,
             Now due,
             Instant started,
             ScheduleStatus before,
             OperatorException problem)
             throws IOException {
         var now = clock.instant();
-        if (TRANSIENT.contains(problem.code()) && due.reason() != Reason.ASKED) {
+        if (TRANSIENT.contains(problem.code()) && due.reason() != Reason.MANUAL) {
             var run = entry(due, started, JobRun.DEFERRED, problem.problem(), problem.remedy());
             // Log only the first deferral in a row.
             return write(
-                    hold, before.putOff(now, problem.problem()), run, before.putOffAt().isEmpty());
+                    lock,
+                    before.deferred(now, problem.problem()),
+                    run,
+                    before.deferredAt().isEmpty());
         }
         return write(
-                hold,
+                lock,
                 before.failed(due.slot(), now, problem.problem(), problem.remedy()),
                 entry(due, started, JobRun.FAILED, problem.problem(), problem.remedy()),
                 true);
     }
 
-    private JobRun entry(Now due, Instant started, String result, String note, String remedy) {
+    private JobRun entry(Now due, Instant started, String result, String message, String remedy) {
         return new JobRun(
                 JobRun.FORMAT,
                 kind.text(),
@@ -186,18 +192,18 @@ public final class ScheduleRunner {
                 started,
                 clock.instant(),
                 result,
-                note,
+                message,
                 remedy,
-                person);
+                user);
     }
 
-    private JobRun write(HeldLock hold, ScheduleStatus standing, JobRun run, boolean logRun)
+    private JobRun write(HeldLock lock, ScheduleStatus status, JobRun run, boolean logRun)
             throws IOException {
-        hold.check();
+        lock.check();
         if (logRun) {
             records.append(run);
         }
-        records.write(kind, standing);
+        records.write(kind, status);
         return run;
     }
 }

@@ -9,23 +9,23 @@ import java.util.stream.Stream;
 
 /// The persistent status of a schedule.
 ///
-/// @param settled the last completed slot; all earlier slots count as completed too
+/// @param completedSlot the last completed slot; all earlier slots count as completed too
 /// @param attempt the attempt in progress, whose process may have exited
 /// @param failures the number of consecutive failed attempts
-/// @param troubles the total number of attempts that failed or ended with a warning
+/// @param totalProblems the total number of attempts that failed or ended with a warning
 /// @param waitingFor the reason for the current deferral; empty if there is none
-/// @param putOffAt the time of the latest deferral
-/// @param good the last successful attempt
+/// @param deferredAt the time of the latest deferral
+/// @param lastSuccess the last successful attempt
 /// @param problem the problem of the last attempt; empty if it succeeded
 public record ScheduleStatus(
         int format,
-        @JsonProperty("completedSlot") Optional<Instant> settled,
+        @JsonProperty("completedSlot") Optional<Instant> completedSlot,
         Optional<Attempt> attempt,
         int failures,
-        @JsonProperty("totalProblems") long troubles,
+        @JsonProperty("totalProblems") long totalProblems,
         String waitingFor,
-        @JsonProperty("deferredAt") Optional<Instant> putOffAt,
-        @JsonProperty("lastSuccess") Optional<Success> good,
+        @JsonProperty("deferredAt") Optional<Instant> deferredAt,
+        @JsonProperty("lastSuccess") Optional<Success> lastSuccess,
         Optional<Problem> problem) {
     public static final int FORMAT = 1;
 
@@ -43,61 +43,61 @@ public record ScheduleStatus(
 
     /// An attempt in progress.
     ///
-    /// @param begunAt the time of its first side effect
-    public record Attempt(Instant slot, @JsonProperty("startedAt") Instant begunAt) {}
+    /// @param startedAt the time of its first side effect
+    public record Attempt(Instant slot, @JsonProperty("startedAt") Instant startedAt) {}
 
     /// A successful attempt.
     ///
-    /// @param note a short description of the work
+    /// @param message a short description of the work
     public record Success(
             Instant slot,
-            @JsonProperty("startedAt") Instant begunAt,
+            @JsonProperty("startedAt") Instant startedAt,
             Instant endedAt,
-            @JsonProperty("message") String note) {}
+            @JsonProperty("message") String message) {}
 
     /// A failure or warning.
     ///
     /// @param remedy a suggested command; may be empty
     public record Problem(Instant slot, Instant at, String text, String remedy) {}
 
-    public ScheduleStatus begun(Instant slot, Instant now) {
+    public ScheduleStatus started(Instant slot, Instant now) {
         return new ScheduleStatus(
                 format,
-                settled,
+                completedSlot,
                 Optional.of(new Attempt(slot, now)),
                 failures,
-                troubles,
+                totalProblems,
                 "",
                 Optional.empty(),
-                good,
+                lastSuccess,
                 problem);
     }
 
     /// Records a success, which completes the slot.
-    public ScheduleStatus done(Instant slot, Instant begunAt, Instant now, String note) {
+    public ScheduleStatus succeeded(Instant slot, Instant startedAt, Instant now, String message) {
         return new ScheduleStatus(
                 format,
                 Optional.of(slot),
                 Optional.empty(),
                 0,
-                troubles,
+                totalProblems,
                 "",
                 Optional.empty(),
-                Optional.of(new Success(slot, begunAt, now, note)),
+                Optional.of(new Success(slot, startedAt, now, message)),
                 Optional.empty());
     }
 
     /// Records a warning. The slot is completed, because a retry would not help.
-    public ScheduleStatus found(Instant slot, Instant now, String text, String remedy) {
+    public ScheduleStatus warning(Instant slot, Instant now, String text, String remedy) {
         return new ScheduleStatus(
                 format,
                 Optional.of(slot),
                 Optional.empty(),
                 0,
-                troubles + 1,
+                totalProblems + 1,
                 "",
                 Optional.empty(),
-                good,
+                lastSuccess,
                 Optional.of(new Problem(slot, now, text, remedy)));
     }
 
@@ -105,35 +105,35 @@ public record ScheduleStatus(
     public ScheduleStatus failed(Instant slot, Instant now, String text, String remedy) {
         return new ScheduleStatus(
                 format,
-                settled,
+                completedSlot,
                 Optional.empty(),
                 failures + 1,
-                troubles + 1,
+                totalProblems + 1,
                 "",
                 Optional.empty(),
-                good,
+                lastSuccess,
                 Optional.of(new Problem(slot, now, text, remedy)));
     }
 
     /// Records a deferral for a transient reason.
-    public ScheduleStatus putOff(Instant now, String reason) {
+    public ScheduleStatus deferred(Instant now, String reason) {
         return new ScheduleStatus(
                 format,
-                settled,
+                completedSlot,
                 attempt,
                 failures,
-                troubles,
+                totalProblems,
                 reason,
                 Optional.of(now),
-                good,
+                lastSuccess,
                 problem);
     }
 
     /// Returns the start of the attempt in progress, or the end of the last one.
     public Optional<Instant> lastTried() {
         return Stream.of(
-                        attempt.map(Attempt::begunAt),
-                        good.map(Success::endedAt),
+                        attempt.map(Attempt::startedAt),
+                        lastSuccess.map(Success::endedAt),
                         problem.map(Problem::at))
                 .flatMap(Optional::stream)
                 .max(Comparator.naturalOrder());

@@ -74,10 +74,10 @@ public final class SnapshotFile implements AutoCloseable {
                         "files larger than 16 TiB are not supported");
             }
             var bytes = new FileBytes(channel.map(MapMode.READ_ONLY, 0, channel.size(), arena));
-            return new SnapshotFile(path, arena, bytes, BoltFile.recognise(bytes), modifiedMillis);
+            return new SnapshotFile(path, arena, bytes, BoltFile.read(bytes), modifiedMillis);
         } catch (InternalError e) {
             arena.close();
-            throw FileBytes.cut(e);
+            throw FileBytes.truncated(e);
         } catch (Throwable e) {
             arena.close();
             throw e;
@@ -89,7 +89,7 @@ public final class SnapshotFile implements AutoCloseable {
         var verification = new SnapshotVerifier(bytes, container, contents, seed).verify(rule);
         return unchanged()
                 ? verification
-                : new SnapshotVerdict.Unsound(
+                : new SnapshotVerdict.Corrupt(
                         List.of(
                                 new Corruption(
                                         Kind.CHANGED_WHILE_READ,
@@ -102,7 +102,7 @@ public final class SnapshotFile implements AutoCloseable {
         try (var scratch = Arena.ofConfined()) {
             return new StateReader(contents, scratch).read();
         } catch (InternalError e) {
-            throw FileBytes.cut(e);
+            throw FileBytes.truncated(e);
         }
     }
 
@@ -111,7 +111,7 @@ public final class SnapshotFile implements AutoCloseable {
         try (var scratch = Arena.ofConfined()) {
             return new AuthReader(contents).read(state(), scratch);
         } catch (InternalError e) {
-            throw FileBytes.cut(e);
+            throw FileBytes.truncated(e);
         }
     }
 
@@ -120,7 +120,7 @@ public final class SnapshotFile implements AutoCloseable {
         try (var scratch = Arena.ofConfined()) {
             new StateReader(contents, scratch).forEachLease(consumer);
         } catch (InternalError e) {
-            throw FileBytes.cut(e);
+            throw FileBytes.truncated(e);
         }
     }
 
@@ -129,7 +129,7 @@ public final class SnapshotFile implements AutoCloseable {
         try {
             return EntryCursor.open(contents, Arena.ofAuto());
         } catch (InternalError e) {
-            throw FileBytes.cut(e);
+            throw FileBytes.truncated(e);
         }
     }
 
@@ -141,7 +141,7 @@ public final class SnapshotFile implements AutoCloseable {
             entries.seek(Math.max(0, revision));
             return entries;
         } catch (InternalError e) {
-            throw FileBytes.cut(e);
+            throw FileBytes.truncated(e);
         }
     }
 
@@ -152,7 +152,7 @@ public final class SnapshotFile implements AutoCloseable {
                     .map(BucketHeader::name)
                     .toList();
         } catch (InternalError e) {
-            throw FileBytes.cut(e);
+            throw FileBytes.truncated(e);
         }
     }
 
@@ -166,7 +166,7 @@ public final class SnapshotFile implements AutoCloseable {
                     contents.buckets(reached).find(name).orElseThrow(() -> contents.missing(name));
             return new BucketCursor(bytes, header, contents.tree(reached, header));
         } catch (InternalError e) {
-            throw FileBytes.cut(e);
+            throw FileBytes.truncated(e);
         }
     }
 
@@ -176,7 +176,7 @@ public final class SnapshotFile implements AutoCloseable {
             var entries = EntryCursor.open(contents, scratch);
             return SnapshotState.revision(entries.last() ? entries.main() : 0, state());
         } catch (InternalError e) {
-            throw FileBytes.cut(e);
+            throw FileBytes.truncated(e);
         }
     }
 
@@ -191,13 +191,13 @@ public final class SnapshotFile implements AutoCloseable {
         long ownCompactRevision = state().compactRevision();
         try {
             return new HashKvReader(new FileHistory(contents), seed)
-                    .answer(
+                    .compute(
                             revision == 0 ? ownRevision : revision,
                             compactRevision,
                             ownRevision,
                             ownCompactRevision);
         } catch (InternalError e) {
-            throw FileBytes.cut(e);
+            throw FileBytes.truncated(e);
         }
     }
 

@@ -51,7 +51,7 @@ final class SnapshotScan {
 
     void read(Arena arena) throws SnapshotException, InterruptedException {
         var reached = contents.pageSet(arena);
-        contents.reachFreelist(reached);
+        contents.markFreelist(reached);
         var buckets = contents.requiredBuckets(reached);
         for (var bucket : buckets.headers()) {
             var tree = contents.tree(reached, bucket);
@@ -84,7 +84,7 @@ final class SnapshotScan {
             throws SnapshotException, InterruptedException {
         var sum = new HashKvSum(state.compactRevision(), kept::contains);
         var entry = EntryCursor.open(contents, arena);
-        for (long i = 1; entry.nextName(); i++) {
+        for (long i = 1; entry.nextRevisionKey(); i++) {
             sum.add(entry);
             allowInterrupt(i);
         }
@@ -119,12 +119,12 @@ final class SnapshotScan {
         keyBucket.addText(BucketName.KEY);
         while (entry.next()) {
             keyBucket.add(bytes, entry.dataOffset(), entry.dataEnd());
-            history.note(index.place(), entry);
+            history.add(index.batchPosition(), entry);
             index.record(entry);
             entries++;
             allowInterrupt(entries);
         }
-        index.settle();
+        index.flush();
         status.join(keyBucket);
         lastMain = Math.max(0, entry.main());
         totalEntries += entries;

@@ -8,10 +8,10 @@ import java.util.List;
 public sealed interface SnapshotVerdict {
 
     /// The file is intact.
-    record Sound(SnapshotReport report) implements SnapshotVerdict {}
+    record Intact(SnapshotReport report) implements SnapshotVerdict {}
 
     /// The file failed verification.
     ///
     /// @param findings at least one, with the best indication of the cause first
-    record Unsound(List<Corruption> findings) implements SnapshotVerdict {}
+    record Corrupt(List<Corruption> findings) implements SnapshotVerdict {}
 }

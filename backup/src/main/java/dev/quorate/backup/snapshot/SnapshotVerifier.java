@@ -56,10 +56,10 @@ final class SnapshotVerifier {
                                 "the file does not end with a SHA-256 trailer"));
             }
             return findings.isEmpty()
-                    ? new SnapshotVerdict.Sound(
+                    ? new SnapshotVerdict.Intact(
                             pass.orElseThrow()
                                     .report(bytes.length(), container, digest.orElseThrow()))
-                    : new SnapshotVerdict.Unsound(List.copyOf(findings));
+                    : new SnapshotVerdict.Corrupt(List.copyOf(findings));
         } finally {
             thread.interrupt();
             thread.join();
@@ -100,7 +100,7 @@ final class SnapshotVerifier {
         } catch (SnapshotException e) {
             findings.add(e.finding());
         } catch (InternalError e) {
-            findings.add(FileBytes.cut(e).finding());
+            findings.add(FileBytes.truncated(e).finding());
         }
         return Optional.empty();
     }

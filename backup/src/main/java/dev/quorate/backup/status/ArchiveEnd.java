@@ -33,7 +33,7 @@ public record ArchiveEnd(ChainHash before, LogPosition last, ChainKey key) {
     public static Optional<ArchiveEnd> of(
             ChangeLog log, LogCatalog.Entry newest, ChainKey key, Path file) throws IOException {
         var segment = newest.segment();
-        var own = segment.seal().isPresent() ? key : ChainKey.NONE;
+        var own = segment.encryption().isPresent() ? key : ChainKey.NONE;
         if (own.id() != segment.chain()) {
             return Optional.empty();
         }
@@ -71,14 +71,14 @@ public record ArchiveEnd(ChainHash before, LogPosition last, ChainKey key) {
         if (!entry.tombstone()) {
             return stored;
         }
-        var told = new ByteArrayOutputStream();
-        told.writeBytes(stored);
-        told.write(MOD_REVISION);
+        var encoded = new ByteArrayOutputStream();
+        encoded.writeBytes(stored);
+        encoded.write(MOD_REVISION);
         long rest = entry.main();
         for (; rest > 0x7F; rest >>>= 7) {
-            told.write((int) (rest & 0x7F) | 0x80);
+            encoded.write((int) (rest & 0x7F) | 0x80);
         }
-        told.write((int) rest);
-        return told.toByteArray();
+        encoded.write((int) rest);
+        return encoded.toByteArray();
     }
 }

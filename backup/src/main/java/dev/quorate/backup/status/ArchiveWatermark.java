@@ -18,8 +18,8 @@ public record ArchiveWatermark(int format, String lineage, long revision, String
     private static final int FORMAT = 1;
 
     /// Returns empty if nothing was archived from here or the file is corrupt.
-    public static Optional<ArchiveWatermark> read(FileClusterState home) throws IOException {
-        return read(SpoolState.directory(home));
+    public static Optional<ArchiveWatermark> read(FileClusterState state) throws IOException {
+        return read(SpoolState.directory(state));
     }
 
     public static Optional<ArchiveWatermark> read(Path spool) throws IOException {
@@ -29,10 +29,13 @@ public record ArchiveWatermark(int format, String lineage, long revision, String
     /// Records an uploaded segment. For the same lineage and store, the revision never decreases.
     public static void add(Path spool, String store, LocalSegment published) throws IOException {
         var here = published.lineage().text();
-        var before = read(spool).filter(mark -> mark.lineage().equals(here) && mark.isOf(store));
+        var before =
+                read(spool)
+                        .filter(watermark ->
+                                watermark.lineage().equals(here) && watermark.isOf(store));
         if (before.isEmpty() || before.get().revision() < published.last()) {
-            var mark = new ArchiveWatermark(FORMAT, here, published.last(), store);
-            file(spool).write(mark);
+            var watermark = new ArchiveWatermark(FORMAT, here, published.last(), store);
+            file(spool).write(watermark);
         }
     }
 

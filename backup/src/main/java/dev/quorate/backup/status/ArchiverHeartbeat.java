@@ -42,13 +42,13 @@ public record ArchiverHeartbeat(
     /// exited or hangs.
     private static final Duration FRESH = Duration.ofSeconds(10);
 
-    private static final Set<String> NOT_FOLLOWING =
-            Set.of(ArchiverStatus.State.STARTING.text(), ArchiverStatus.State.TAKING_BASE.text());
+    private static final Set<String> NOT_WATCHING =
+            Set.of(ArchiverStatus.State.STARTING.text(), ArchiverStatus.State.SNAPSHOTTING.text());
 
-    public static void write(FileClusterState home, ArchiverStatus status, Instant now)
+    public static void write(FileClusterState clusterState, ArchiverStatus status, Instant now)
             throws IOException {
         write(
-                home,
+                clusterState,
                 new ArchiverHeartbeat(
                         FORMAT,
                         now,
@@ -67,11 +67,11 @@ public record ArchiverHeartbeat(
     }
 
     /// Records that the archiver could not start, preserving the last known progress.
-    public static void trouble(FileClusterState home, String problem, Instant now)
+    public static void writeFailure(FileClusterState clusterState, String problem, Instant now)
             throws IOException {
-        var last = read(home);
+        var last = read(clusterState);
         write(
-                home,
+                clusterState,
                 new ArchiverHeartbeat(
                         FORMAT,
                         now,
@@ -90,14 +90,15 @@ public record ArchiverHeartbeat(
     }
 
     /// Returns empty if no archiver has run here or the file is corrupt.
-    public static Optional<ArchiverHeartbeat> read(FileClusterState home) throws IOException {
-        return file(home).readIfValid();
+    public static Optional<ArchiverHeartbeat> read(FileClusterState clusterState)
+            throws IOException {
+        return file(clusterState).readIfValid();
     }
 
     /// Returns whether the archiver is still running. For a process in another PID namespace, only
     /// the age of the heartbeat can be checked.
     public boolean running(Instant now) {
-        return !state.equals(ArchiverStatus.State.ENDED.text())
+        return !state.equals(ArchiverStatus.State.STOPPED.text())
                 && !state.equals("failed")
                 && at.plus(FRESH).isAfter(now)
                 && (!namespace.equals(ProcessStart.namespace())
@@ -107,16 +108,17 @@ public record ArchiverHeartbeat(
     /// Returns whether a problem, usually with the store, keeps the archiver from starting its
     /// watch. Revisions that etcd compacts in the meantime cannot be archived.
     public boolean stuck() {
-        return NOT_FOLLOWING.contains(state) && !problem.isEmpty();
+        return NOT_WATCHING.contains(state) && !problem.isEmpty();
     }
 
-    private static void write(FileClusterState home, ArchiverHeartbeat note) throws IOException {
-        file(home).createDirectory().writeWithoutSync(note);
+    private static void write(FileClusterState clusterState, ArchiverHeartbeat heartbeat)
+            throws IOException {
+        file(clusterState).createDirectory().writeWithoutSync(heartbeat);
     }
 
-    private static RecordFile<ArchiverHeartbeat> file(FileClusterState home) {
+    private static RecordFile<ArchiverHeartbeat> file(FileClusterState clusterState) {
         return new RecordFile<>(
-                home.directory().resolve("records").resolve("archiver.json"),
+                clusterState.directory().resolve("records").resolve("archiver.json"),
                 ArchiverHeartbeat.class);
     }
 }

@@ -36,7 +36,7 @@ public record ArchiverStatus(
         List<Gap> gaps,
         Optional<Long> compactRevision,
         long forks,
-        Deliveries deliveries,
+        Uploads uploads,
         boolean usersChanged,
         Optional<String> problem) {
     public ArchiverStatus {
@@ -47,15 +47,15 @@ public record ArchiverStatus(
     ///
     /// @param bytes the total size of the uploaded segments
     /// @param failures the number of failed attempts
-    public record Deliveries(long segments, long bytes, long failures) {
-        public static final Deliveries NONE = new Deliveries(0, 0, 0);
+    public record Uploads(long segments, long bytes, long failures) {
+        public static final Uploads NONE = new Uploads(0, 0, 0);
 
-        public Deliveries and(LocalSegment sealed) {
-            return new Deliveries(segments + 1, bytes + sealed.bytes(), failures);
+        public Uploads and(LocalSegment segment) {
+            return new Uploads(segments + 1, bytes + segment.bytes(), failures);
         }
 
-        public Deliveries andFailure() {
-            return new Deliveries(segments, bytes, failures + 1);
+        public Uploads andFailure() {
+            return new Uploads(segments, bytes, failures + 1);
         }
     }
 
@@ -66,12 +66,12 @@ public record ArchiverStatus(
         /// Looking for a member to watch.
         CONNECTING("connecting"),
         /// Receiving changes from a member.
-        FOLLOWING("streaming"),
+        STREAMING("streaming"),
         /// Taking the base snapshot for a new chain.
-        TAKING_BASE("snapshotting"),
+        SNAPSHOTTING("snapshotting"),
         /// Paused until uploads free space in the spool.
         SPOOL_FULL("spool full"),
-        ENDED("stopped");
+        STOPPED("stopped");
         // Stored in the heartbeat, so it must not depend on the constant's name.
         private final String text;
 

@@ -44,10 +44,10 @@ public final class ChainKeys {
 
     /// Returns a lookup of the existing keys, regardless of the current recipients. It never
     /// creates a key, and returns [ChainKey#NONE] for a missing or unreadable one.
-    public static Function<LineageId, ChainKey> known(FileClusterState home) {
+    public static Function<LineageId, ChainKey> known(FileClusterState state) {
         return lineage -> {
             try {
-                return key(Files.readAllLines(file(directory(home), lineage)));
+                return key(Files.readAllLines(file(directory(state), lineage)));
             } catch (IOException none) {
                 return ChainKey.NONE;
             }
@@ -93,8 +93,8 @@ public final class ChainKeys {
         }
     }
 
-    private static Path directory(FileClusterState home) {
-        return home.directory().resolve("chains");
+    private static Path directory(FileClusterState state) {
+        return state.directory().resolve("chains");
     }
 
     private static Path file(Path directory, LineageId lineage) {

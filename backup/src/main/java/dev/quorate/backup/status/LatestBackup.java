@@ -53,17 +53,17 @@ public record LatestBackup(
 
     /// @param folder the backup's folder, relative to the store address
     public static void write(
-            FileClusterState home,
+            FileClusterState state,
             Manifest manifest,
-            Optional<VerificationRecord> proof,
+            Optional<VerificationRecord> verification,
             Duration took,
             StoreAddress store,
             String folder)
             throws IOException {
-        var last = read(home);
+        var last = read(state);
         var before =
                 manifest.suspect()
-                        ? last.flatMap(LatestBackup::choosable).map(LatestBackup::alone)
+                        ? last.flatMap(LatestBackup::selectable).map(LatestBackup::alone)
                         : Optional.<LatestBackup>empty();
         var latest =
                 new LatestBackup(
@@ -76,7 +76,8 @@ public record LatestBackup(
                         manifest.stored().bytes(),
                         store + "/" + folder,
                         store.identity(),
-                        proof.map(VerificationRecord::level)
+                        verification
+                                .map(VerificationRecord::level)
                                 .orElse(VerificationLevel.STRUCTURE)
                                 .text(),
                         manifest.suspect(),
@@ -86,7 +87,7 @@ public record LatestBackup(
                                 .filter(other -> !other.isIn(store))
                                 .limit(STORES_MAX)
                                 .toList());
-        file(home).write(latest);
+        file(state).write(latest);
     }
 
     private Stream<LatestBackup> ofAllStores() {
@@ -111,9 +112,9 @@ public record LatestBackup(
     }
 
     /// Returns the last backup that this manager uploaded to a store.
-    public static Optional<LatestBackup> in(FileClusterState home, StoreAddress address)
+    public static Optional<LatestBackup> in(FileClusterState state, StoreAddress address)
             throws IOException {
-        return read(home).stream()
+        return read(state).stream()
                 .flatMap(LatestBackup::ofAllStores)
                 .filter(backup -> backup.isIn(address))
                 .findFirst();
@@ -125,7 +126,7 @@ public record LatestBackup(
     }
 
     /// Returns the last backup that a restore would select by default.
-    public Optional<LatestBackup> choosable() {
+    public Optional<LatestBackup> selectable() {
         return suspect ? before : Optional.of(this);
     }
 
@@ -134,26 +135,26 @@ public record LatestBackup(
     }
 
     /// Returns empty if no backup was taken or the file is corrupt.
-    public static Optional<LatestBackup> read(FileClusterState home) throws IOException {
-        return file(home).readIfValid();
+    public static Optional<LatestBackup> read(FileClusterState state) throws IOException {
+        return file(state).readIfValid();
     }
 
     /// Prevents the empty mount point of an unmounted disk from being used as a new store.
     ///
     /// @throws OperatorException if the last backup went to this directory and the cluster's folder
     ///   no longer exists
-    public static void requireFolder(FileClusterState home, StoreAddress address)
+    public static void requireFolder(FileClusterState state, StoreAddress address)
             throws IOException {
         if (!(address instanceof StoreAddress.Directory(var root))
-                || Files.isDirectory(root.resolve(home.name()))) {
+                || Files.isDirectory(root.resolve(state.name()))) {
             return;
         }
-        var folder = root.resolve(home.name());
+        var folder = root.resolve(state.name());
         var lost =
-                in(home, address)
+                in(state, address)
                         .filter(latest ->
                                 latest.location()
-                                        .startsWith("%s/%s/".formatted(address, home.name())));
+                                        .startsWith("%s/%s/".formatted(address, state.name())));
         if (lost.isPresent()) {
             throw new OperatorException(
                     Failure.STORE_UNREACHABLE,
@@ -166,9 +167,9 @@ public record LatestBackup(
         }
     }
 
-    private static RecordFile<LatestBackup> file(FileClusterState home) {
+    private static RecordFile<LatestBackup> file(FileClusterState state) {
         return new RecordFile<>(
-                home.directory().resolve("records").resolve("last-backup.json"),
+                state.directory().resolve("records").resolve("last-backup.json"),
                 LatestBackup.class);
     }
 }

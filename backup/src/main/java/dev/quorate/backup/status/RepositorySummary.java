@@ -38,7 +38,7 @@ public record RepositorySummary(
         Instant at,
         Optional<Newest> newest,
         Optional<Window> window,
-        List<Proven> levels,
+        List<LevelSummary> levels,
         long storedBytes,
         Optional<Long> restoreMillis,
         boolean baseMissing,
@@ -53,7 +53,7 @@ public record RepositorySummary(
     ///
     /// @param takenAt when the newest of them was taken
     /// @param verifiedAt when any of them was last verified at this level or higher
-    public record Proven(String level, Instant takenAt, Instant verifiedAt) {}
+    public record LevelSummary(String level, Instant takenAt, Instant verifiedAt) {}
 
     /// @param level the verification level
     /// @param verifiedAt when the snapshot was last verified at that level
@@ -61,8 +61,8 @@ public record RepositorySummary(
             String id, long revision, Instant takenAt, String level, Instant verifiedAt) {}
 
     /// A range of revisions that cannot be restored, although older ones can.
-    public record Hole(long firstRevision, long lastRevision, List<String> reasons) {
-        public Hole {
+    public record MissingRange(long firstRevision, long lastRevision, List<String> reasons) {
+        public MissingRange {
             reasons = List.copyOf(reasons);
         }
 
@@ -76,7 +76,11 @@ public record RepositorySummary(
     /// @param end when the last revision was received
     /// @param gaps the missing ranges in the same lineage
     public record Window(
-            Instant start, Instant end, long firstRevision, long lastRevision, List<Hole> gaps) {
+            Instant start,
+            Instant end,
+            long firstRevision,
+            long lastRevision,
+            List<MissingRange> gaps) {
         public Window {
             gaps = List.copyOf(gaps);
         }
@@ -93,16 +97,16 @@ public record RepositorySummary(
     /// @param restore the estimated time to restore the newest revision, if known
     /// @param store the identity of the store address
     public static RepositorySummary of(
-            Catalog catalogue,
+            Catalog catalog,
             LogCatalog log,
             VerifyingKey trusted,
             Optional<Duration> restore,
             Instant now,
             String store) {
-        var restorable = RecoveryWindow.of(catalogue, log, trusted);
+        var restorable = RecoveryWindow.of(catalog, log, trusted);
         var newest =
-                catalogue.backups().stream()
-                        .filter(backup -> backup.choosable(trusted))
+                catalog.backups().stream()
+                        .filter(backup -> backup.selectable(trusted))
                         .max(newestAt(now, backup -> backup.manifest().takenAt()));
         return new RepositorySummary(
                 FORMAT,
@@ -110,9 +114,9 @@ public record RepositorySummary(
                 newest.map(RepositorySummary::newest),
                 restorable.newest().stream()
                         .findFirst()
-                        .flatMap(range -> window(range, restorable, catalogue)),
-                levels(catalogue, trusted),
-                storedBytes(catalogue, log, trusted),
+                        .flatMap(range -> window(range, restorable, catalog)),
+                levels(catalog, trusted),
+                storedBytes(catalog, log, trusted),
                 restore.map(Duration::toMillis),
                 baseMissing(log, restorable),
                 store);
@@ -126,7 +130,7 @@ public record RepositorySummary(
     }
 
     /// Returns whether this summary was read from the backup's store after the backup was uploaded.
-    public boolean answersFor(LatestBackup backup) {
+    public boolean covers(LatestBackup backup) {
         return store.equals(backup.store()) && at.isAfter(backup.storedAt());
     }
 
@@ -137,30 +141,30 @@ public record RepositorySummary(
     }
 
     /// Excludes untrusted backups, which can claim any size.
-    private static long storedBytes(Catalog catalogue, LogCatalog log, VerifyingKey trusted) {
-        return catalogue.backups().stream()
-                        .filter(backup -> backup.signing().by(trusted))
+    private static long storedBytes(Catalog catalog, LogCatalog log, VerifyingKey trusted) {
+        return catalog.backups().stream()
+                        .filter(backup -> backup.signatureStatus().isSignedBy(trusted))
                         .mapToLong(backup -> backup.manifest().stored().bytes())
                         .sum()
                 + log.segments().stream().mapToLong(entry -> entry.segment().objectBytes()).sum();
     }
 
-    private static List<Proven> levels(Catalog catalogue, VerifyingKey trusted) {
-        var levels = new ArrayList<Proven>();
+    private static List<LevelSummary> levels(Catalog catalog, VerifyingKey trusted) {
+        var levels = new ArrayList<LevelSummary>();
         for (var level : VerificationLevel.values()) {
             var backups =
-                    catalogue.backups().stream()
+                    catalog.backups().stream()
                             .filter(backup ->
                                     level.verified()
-                                            && backup.choosable(trusted)
+                                            && backup.selectable(trusted)
                                             && backup.level().atLeast(level))
                             .toList();
             if (!backups.isEmpty()) {
                 levels.add(
-                        new Proven(
+                        new LevelSummary(
                                 level.text(),
                                 newest(backups, backup -> backup.manifest().takenAt()),
-                                newest(backups, backup -> backup.provenAt(level))));
+                                newest(backups, backup -> backup.verifiedAt(level))));
             }
         }
         return levels;
@@ -177,13 +181,13 @@ public record RepositorySummary(
                 manifest.revision(),
                 manifest.takenAt(),
                 backup.level().text(),
-                backup.provenAt(backup.level()));
+                backup.verifiedAt(backup.level()));
     }
 
     private static Optional<Window> window(
-            Range range, RecoveryWindow restorable, Catalog catalogue) {
+            Range range, RecoveryWindow restorable, Catalog catalog) {
         long oldest = range.bases().getFirst();
-        return catalogue.backups().stream()
+        return catalog.backups().stream()
                 .filter(backup ->
                         backup.lineage().equals(range.lineage())
                                 && backup.manifest().revision() == oldest)
@@ -195,25 +199,27 @@ public record RepositorySummary(
                                 range.until(),
                                 range.first(),
                                 range.last(),
-                                restorable.holes().stream()
+                                restorable.missing().stream()
                                         .filter(hole -> hole.lineage().equals(range.lineage()))
                                         .map(hole ->
-                                                new Hole(hole.first(), hole.last(), hole.reasons()))
+                                                new MissingRange(
+                                                        hole.first(), hole.last(), hole.reasons()))
                                         .toList()));
     }
 
-    public void write(FileClusterState home) throws IOException {
+    public void write(FileClusterState state) throws IOException {
 
-        file(home).createDirectory().write(this);
+        file(state).createDirectory().write(this);
     }
 
     /// Returns empty if the repository was never read or the file is corrupt.
-    public static Optional<RepositorySummary> read(FileClusterState home) throws IOException {
-        return file(home).readIfValid();
+    public static Optional<RepositorySummary> read(FileClusterState state) throws IOException {
+        return file(state).readIfValid();
     }
 
-    private static RecordFile<RepositorySummary> file(FileClusterState home) {
+    private static RecordFile<RepositorySummary> file(FileClusterState state) {
         return new RecordFile<>(
-                home.directory().resolve("records").resolve("store.json"), RepositorySummary.class);
+                state.directory().resolve("records").resolve("store.json"),
+                RepositorySummary.class);
     }
 }

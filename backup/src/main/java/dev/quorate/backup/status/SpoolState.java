@@ -15,15 +15,15 @@ import java.nio.file.attribute.BasicFileAttributes;
 /// @param bytes the total size of the segments
 public record SpoolState(int segments, long bytes) {
     private static final String SEGMENT = ".qlog.zst";
-    private static final String SEALED = SEGMENT + ".age";
+    private static final String ENCRYPTED_SEGMENT = SEGMENT + ".age";
 
     /// Returns the spool directory of a cluster.
-    public static Path directory(FileClusterState home) {
-        return home.directory().resolve("spool");
+    public static Path directory(FileClusterState state) {
+        return state.directory().resolve("spool");
     }
 
-    public static SpoolState of(FileClusterState home) throws IOException {
-        var directory = directory(home);
+    public static SpoolState of(FileClusterState state) throws IOException {
+        var directory = directory(state);
         if (!Files.isDirectory(directory)) {
             return new SpoolState(0, 0);
         }
@@ -56,6 +56,6 @@ public record SpoolState(int segments, long bytes) {
     }
 
     private static boolean segment(Path file) {
-        return file.toString().endsWith(SEGMENT) || file.toString().endsWith(SEALED);
+        return file.toString().endsWith(SEGMENT) || file.toString().endsWith(ENCRYPTED_SEGMENT);
     }
 }

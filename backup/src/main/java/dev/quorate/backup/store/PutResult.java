@@ -12,5 +12,5 @@ public sealed interface PutResult {
     record Stored(long bytes, String sha256) implements PutResult {}
 
     /// The key already has different content, which was not changed.
-    record AlreadyThere(StoredObject existing) implements PutResult {}
+    record AlreadyExists(StoredObject existing) implements PutResult {}
 }

@@ -12,7 +12,7 @@ public record StoreCapabilities(
     /// A server's handling of a write that requires the object to be absent.
     public enum ConditionalWrites {
         /// Exactly one of several concurrent writers succeeds.
-        HONOURED,
+        HONORED,
         /// The server rejects conditional writes. The store checks for the object, writes
         /// unconditionally and reads back.
         REFUSED,
@@ -20,26 +20,26 @@ public record StoreCapabilities(
         IGNORED
     }
 
-    public static final StoreCapabilities OF_A_DIRECTORY =
-            new StoreCapabilities(ConditionalWrites.HONOURED, ConditionalWrites.HONOURED);
+    public static final StoreCapabilities DIRECTORY =
+            new StoreCapabilities(ConditionalWrites.HONORED, ConditionalWrites.HONORED);
 
     /// Returns warnings about the store for the operator, or an empty list.
-    public List<String> caveats() {
-        var caveats = new ArrayList<String>();
-        addCaveat(caveats, "single-part uploads", conditionalPut);
-        addCaveat(caveats, "multipart uploads", conditionalMultipart);
-        return List.copyOf(caveats);
+    public List<String> warnings() {
+        var warnings = new ArrayList<String>();
+        addCaveat(warnings, "single-part uploads", conditionalPut);
+        addCaveat(warnings, "multipart uploads", conditionalMultipart);
+        return List.copyOf(warnings);
     }
 
-    private static void addCaveat(List<String> caveats, String what, ConditionalWrites found) {
+    private static void addCaveat(List<String> warnings, String what, ConditionalWrites found) {
         var verb =
                 switch (found) {
-                    case HONOURED -> "";
+                    case HONORED -> "";
                     case REFUSED -> "rejects";
                     case IGNORED -> "ignores";
                 };
         if (!verb.isEmpty()) {
-            caveats.add(
+            warnings.add(
                     "the server %s conditional writes for %s, so concurrent writers can overwrite each other; allow only one Quorate instance to write to this store"
                             .formatted(verb, what));
         }

@@ -55,7 +55,7 @@ public record StoreSettings(
     }
 
     /// Returns a copy that makes up to `tries` attempts per call within `timeout`.
-    public StoreSettings withPatience(int tries, Duration timeout) {
+    public StoreSettings withRetries(int tries, Duration timeout) {
         return new StoreSettings(
                 keys, partBytes, partsInFlight, tries, timeout, timeout, abandonedAfter);
     }

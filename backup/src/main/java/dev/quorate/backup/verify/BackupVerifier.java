@@ -8,7 +8,7 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
-import dev.quorate.backup.log.RecoveryWindow.Hole;
+import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.verify.HashKvVerifier.Answer;
 import dev.quorate.certs.VerifyingKey;
@@ -24,33 +24,34 @@ import java.util.concurrent.atomic.AtomicReference;
 public final class BackupVerifier {
     private static final Answer NO_LOG = new Answer.Unknown("the archive was not checked");
 
-    private final BackupRepository backups;
+    private final BackupRepository repository;
     private final VerifyingKey trusted;
-    private final VerifyOptions looker;
+    private final VerifyOptions options;
     private final Optional<Archive> archive;
 
-    private record Archive(ChangeLog log, LogCatalog catalogue) {}
+    private record Archive(ChangeLog log, LogCatalog catalog) {}
 
     /// @param trusted the key that must have signed each backup
-    public BackupVerifier(BackupRepository backups, VerifyingKey trusted, VerifyOptions looker) {
-        this(backups, trusted, looker, Optional.empty());
+    public BackupVerifier(
+            BackupRepository repository, VerifyingKey trusted, VerifyOptions options) {
+        this(repository, trusted, options, Optional.empty());
     }
 
     private BackupVerifier(
-            BackupRepository backups,
+            BackupRepository repository,
             VerifyingKey trusted,
-            VerifyOptions looker,
+            VerifyOptions options,
             Optional<Archive> archive) {
-        this.backups = backups;
+        this.repository = repository;
         this.trusted = trusted;
-        this.looker = looker;
+        this.options = options;
         this.archive = archive;
     }
 
     /// Returns a copy that uses the archive's changes and samples to verify at level `hashkv`.
-    public BackupVerifier with(ChangeLog log, LogCatalog catalogue) {
+    public BackupVerifier with(ChangeLog log, LogCatalog catalog) {
         return new BackupVerifier(
-                backups, trusted, looker, Optional.of(new Archive(log, catalogue)));
+                repository, trusted, options, Optional.of(new Archive(log, catalog)));
     }
 
     /// @param level the level reached; `corrupt` also if an earlier HashKV mismatch has not been
@@ -65,7 +66,7 @@ public final class BackupVerifier {
             VerificationLevel level,
             Optional<String> problem,
             Optional<String> note,
-            Optional<Hole> wrongChanges) {
+            Optional<MissingRange> wrongChanges) {
         private Verdict(
                 Backup backup,
                 VerificationLevel level,
@@ -88,18 +89,19 @@ public final class BackupVerifier {
             ScratchDirectory scratch,
             TransferListener listener)
             throws IOException, InterruptedException {
-        var stranger = backup.signing().problem("the manifest", trusted);
-        if (stranger.isPresent()) {
-            return new Verdict(backup, VerificationLevel.DAMAGED, stranger, Optional.empty());
+        var signatureProblem = backup.signatureStatus().problem("the manifest", trusted);
+        if (signatureProblem.isPresent()) {
+            return new Verdict(
+                    backup, VerificationLevel.CORRUPT, signatureProblem, Optional.empty());
         }
-        looker.before().pass();
-        var openable = backups.openable(backup.manifest());
-        var closely = openable && wanted.atLeast(VerificationLevel.STRUCTURE);
+        options.before().pass();
+        var decryptable = repository.decryptable(backup.manifest());
+        var checkStructure = decryptable && wanted.atLeast(VerificationLevel.STRUCTURE);
         var answer = new AtomicReference<>(NO_LOG);
         var damage =
-                backups.inspect(
+                repository.inspect(
                         backup.manifest(),
-                        closely ? VerificationLevel.STRUCTURE : VerificationLevel.CHECKSUM,
+                        checkStructure ? VerificationLevel.STRUCTURE : VerificationLevel.CHECKSUM,
                         scratch,
                         listener,
                         file -> {
@@ -108,50 +110,50 @@ public final class BackupVerifier {
                                 answer.set(
                                         new HashKvVerifier(
                                                         log.log(),
-                                                        log.catalogue(),
+                                                        log.catalog(),
                                                         scratch,
-                                                        backups.onlyMember(trusted))
+                                                        repository.onlyMember(trusted))
                                                 .of(backup.manifest(), file));
                             }
                         });
         if (damage.isPresent()) {
             // Preserve an earlier HashKV mismatch, because the object may be only temporarily
             // unavailable.
-            return tell(
+            return recordVerdict(
                     backup,
-                    VerificationLevel.DAMAGED,
+                    VerificationLevel.CORRUPT,
                     damage.map(found -> found.text()),
-                    backup.contradiction(),
+                    backup.hashMismatch(),
                     Optional.empty());
         }
-        if (!closely) {
+        if (!checkStructure) {
             var note =
-                    openable
+                    decryptable
                             ? Optional.<String>empty()
                             : Optional.of("the backup is encrypted and no identity was given");
-            return tell(
+            return recordVerdict(
                     backup, VerificationLevel.CHECKSUM, Optional.empty(), Optional.empty(), note);
         }
         return switch (answer.get()) {
-            case Answer.Proven(var sample) ->
-                    tell(
+            case Answer.Verified(var sample) ->
+                    recordVerdict(
                             backup,
                             VerificationLevel.HASHKV,
                             Optional.empty(),
                             Optional.<VerificationEvidence>of(sample),
                             Optional.empty());
-            case Answer.Contradicted(var problem, var sample) when backup.trueBefore(sample) ->
+            case Answer.Mismatch(var problem, var sample) when backup.matchedBefore(sample) ->
                     changesAreWrong(backup, problem, sample.revision());
-            case Answer.Contradicted(var problem, var sample) ->
-                    tell(
+            case Answer.Mismatch(var problem, var sample) ->
+                    recordVerdict(
                             backup,
-                            VerificationLevel.DAMAGED,
+                            VerificationLevel.CORRUPT,
                             Optional.of(problem),
                             Optional.<VerificationEvidence>of(sample),
                             Optional.empty());
             case Answer.Disputed(var problem) -> disputed(backup, problem);
             case Answer.Unknown(var why) ->
-                    tell(
+                    recordVerdict(
                             backup,
                             VerificationLevel.STRUCTURE,
                             Optional.empty(),
@@ -167,7 +169,7 @@ public final class BackupVerifier {
     private Verdict disputed(Backup backup, String problem)
             throws IOException, InterruptedException {
         var itself =
-                tell(
+                recordVerdict(
                         backup,
                         VerificationLevel.STRUCTURE,
                         Optional.empty(),
@@ -183,7 +185,7 @@ public final class BackupVerifier {
     private Verdict changesAreWrong(Backup backup, String problem, long revision)
             throws IOException, InterruptedException {
         var itself =
-                tell(
+                recordVerdict(
                         backup,
                         VerificationLevel.STRUCTURE,
                         Optional.empty(),
@@ -200,23 +202,23 @@ public final class BackupVerifier {
                 itself.problem(),
                 itself.note(),
                 Optional.of(
-                        new Hole(
+                        new MissingRange(
                                 backup.lineage(),
                                 backup.manifest().revision() + 1,
                                 revision,
                                 List.of(why))));
     }
 
-    private Verdict tell(
+    private Verdict recordVerdict(
             Backup backup,
             VerificationLevel level,
             Optional<String> problem,
             Optional<VerificationEvidence> evidence,
             Optional<String> note)
             throws IOException, InterruptedException {
-        if (looker.prover().isPresent()) {
-            looker.before().pass();
-            backups.record(
+        if (options.signer().isPresent()) {
+            options.before().pass();
+            repository.record(
                     new VerificationRecord(
                             backup.id(),
                             backup.lineage(),
@@ -224,18 +226,18 @@ public final class BackupVerifier {
                             level,
                             problem,
                             evidence,
-                            looker.toolVersion(),
-                            looker.clock().instant().truncatedTo(ChronoUnit.MILLIS)),
-                    looker.prover().get());
+                            options.toolVersion(),
+                            options.clock().instant().truncatedTo(ChronoUnit.MILLIS)),
+                    options.signer().get());
         }
         if (level.verified()
                 && level != VerificationLevel.HASHKV
-                && backup.contradiction().isPresent()) {
+                && backup.hashMismatch().isPresent()) {
             var why = note.map("; HashKV was not checked this time: "::concat).orElse("");
             return new Verdict(
                     backup,
-                    VerificationLevel.DAMAGED,
-                    Optional.of(Backup.CONTRADICTED + why),
+                    VerificationLevel.CORRUPT,
+                    Optional.of(Backup.HASH_MISMATCH + why),
                     Optional.empty());
         }
         return new Verdict(backup, level, problem, note);

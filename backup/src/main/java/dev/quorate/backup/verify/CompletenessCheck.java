@@ -5,8 +5,8 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Run;
 import dev.quorate.backup.log.RecoveryWindow;
-import dev.quorate.backup.log.RecoveryWindow.Hole;
-import dev.quorate.backup.verify.RepositoryCheck.Known;
+import dev.quorate.backup.log.RecoveryWindow.MissingRange;
+import dev.quorate.backup.verify.RepositoryCheck.LocalState;
 import dev.quorate.certs.VerifyingKey;
 
 import java.util.ArrayList;
@@ -16,23 +16,28 @@ import java.util.List;
 ///
 /// @param trusted the key that must have signed each backup
 record CompletenessCheck(
-        Catalog backups, LogCatalog log, RecoveryWindow window, Known known, VerifyingKey trusted) {
+        Catalog backups,
+        LogCatalog log,
+        RecoveryWindow window,
+        LocalState known,
+        VerifyingKey trusted) {
     List<RepositoryProblem> problems() {
         var problems = new ArrayList<RepositoryProblem>();
         backups.unreadable().forEach(object -> problems.add(RepositoryProblem.of(object)));
-        log.alarming()
+        log.problems()
                 .forEach(object ->
                         problems.add(
                                 new RepositoryProblem(
                                         object.key().text(),
                                         object.reason(),
                                         object.revisions()
-                                                .map(window::lacking)
+                                                .map(window::missingFrom)
                                                 .orElse(List.of()))));
-        window.holes().stream()
-                .filter(hole -> hole.reasons().isEmpty() && archivedBefore(hole) && !awaited(hole))
-                .forEach(hole -> problems.add(missing(hole)));
-        var cutOff = log.cutOff(known.chains());
+        window.missing().stream()
+                .filter(range ->
+                        range.reasons().isEmpty() && archivedBefore(range) && !awaited(range))
+                .forEach(range -> problems.add(missing(range)));
+        var cutOff = log.runsMissingStart(known.chains());
         cutOff.stream()
                 .filter(run -> problems.stream().noneMatch(problem -> touches(problem, run)))
                 .forEach(run -> problems.add(cutOff(run)));
@@ -43,48 +48,48 @@ record CompletenessCheck(
                                 .noneMatch(object ->
                                         object.object().text().contains(run.lineage().text())))
                 .forEach(run -> problems.addAll(withoutSnapshot(run)));
-        setBack(problems);
+        checkWatermark(problems);
         return problems;
     }
 
     /// Returns the revisions that cannot be restored until the pending base snapshot is stored.
-    List<Hole> awaited() {
-        return known.lateBase().stream()
-                .filter(due -> log.reached(due.lineage()) > due.kept())
+    List<MissingRange> awaited() {
+        return known.pendingSnapshot().stream()
+                .filter(due -> log.lastRevision(due.lineage()) > due.kept())
                 .map(due ->
-                        new Hole(
+                        new MissingRange(
                                 due.lineage(),
                                 due.kept() + 1,
-                                log.reached(due.lineage()),
+                                log.lastRevision(due.lineage()),
                                 List.of(due.reason())))
-                .flatMap(hole -> window.lacking(hole).stream())
+                .flatMap(range -> window.missingFrom(range).stream())
                 .toList();
     }
 
     /// Returns whether the gap will be recorded together with the pending base snapshot.
-    private boolean awaited(Hole hole) {
-        return known.lateBase()
+    private boolean awaited(MissingRange range) {
+        return known.pendingSnapshot()
                 .filter(due ->
-                        due.lineage().equals(hole.lineage())
-                                && hole.first() > due.kept()
-                                && hole.first() <= due.start() + 1)
+                        due.lineage().equals(range.lineage())
+                                && range.first() > due.kept()
+                                && range.first() <= due.start() + 1)
                 .isPresent();
     }
 
     /// Revisions between snapshots taken before archiving started do not count as missing.
-    private boolean archivedBefore(Hole hole) {
+    private boolean archivedBefore(MissingRange range) {
         return log.segments().stream()
                 .anyMatch(entry ->
-                        entry.lineage().equals(hole.lineage()) && entry.first() <= hole.last());
+                        entry.lineage().equals(range.lineage()) && entry.first() <= range.last());
     }
 
     private static boolean touches(RepositoryProblem problem, Run run) {
         return problem.object().equals(place(run.lineage()))
                 && problem.affected().stream()
-                        .anyMatch(hole ->
-                                hole.lineage().equals(run.lineage())
-                                        && hole.first() <= run.first()
-                                        && hole.last() >= run.first() - 1);
+                        .anyMatch(range ->
+                                range.lineage().equals(run.lineage())
+                                        && range.first() <= run.first()
+                                        && range.last() >= run.first() - 1);
     }
 
     static String place(LineageId lineage) {
@@ -96,8 +101,8 @@ record CompletenessCheck(
                 place(run.lineage()),
                 "segments before revision %d are missing, and no gap is recorded"
                         .formatted(run.first()),
-                window.lacking(
-                        new Hole(
+                window.missingFrom(
+                        new MissingRange(
                                 run.lineage(),
                                 run.first() - 1,
                                 run.last(),
@@ -117,7 +122,7 @@ record CompletenessCheck(
                         .min()
                         .orElse(Long.MAX_VALUE);
         var revisions =
-                new Hole(
+                new MissingRange(
                         run.lineage(),
                         run.first(),
                         Math.min(run.last(), reached - 1),
@@ -125,31 +130,33 @@ record CompletenessCheck(
         if (backups.backups().isEmpty() || revisions.last() < revisions.first()) {
             return List.of();
         }
-        return window.lacking(revisions).stream()
-                .filter(hole -> !log.explains(hole) && !awaited(hole))
-                .map(hole ->
+        return window.missingFrom(revisions).stream()
+                .filter(range -> !log.explains(range) && !awaited(range))
+                .map(range ->
                         new RepositoryProblem(
-                                place(hole.lineage()),
+                                place(range.lineage()),
                                 "snapshots before revision %d are missing, and no gap is recorded"
-                                        .formatted(hole.last() + 1),
-                                List.of(hole)))
+                                        .formatted(range.last() + 1),
+                                List.of(range)))
                 .toList();
     }
 
-    private static RepositoryProblem missing(Hole hole) {
+    private static RepositoryProblem missing(MissingRange range) {
         return new RepositoryProblem(
-                place(hole.lineage()),
+                place(range.lineage()),
                 "segments for revisions %d to %d are missing, and no gap is recorded"
-                        .formatted(hole.first(), hole.last()),
-                List.of(hole));
+                        .formatted(range.first(), range.last()),
+                List.of(range));
     }
 
-    private void setBack(List<RepositoryProblem> problems) {
-        known.highest()
+    private void checkWatermark(List<RepositoryProblem> problems) {
+        known.watermark()
                 .backup()
                 .filter(id ->
                         backups.backups().stream()
-                                .noneMatch(at -> at.id().equals(id) && at.signing().by(trusted)))
+                                .noneMatch(at ->
+                                        at.id().equals(id)
+                                                && at.signatureStatus().isSignedBy(trusted)))
                 .ifPresent(id ->
                         problems.add(
                                 new RepositoryProblem(
@@ -157,22 +164,22 @@ record CompletenessCheck(
                                         "this manager took the backup, but it is missing: it was"
                                                 + " deleted, or the backup store was rolled back",
                                         List.of())));
-        known.highest()
+        known.watermark()
                 .archived()
-                .ifPresent(mark -> {
-                    long last = log.reached(mark.lineage());
-                    if (last < mark.revision()) {
+                .ifPresent(watermark -> {
+                    long last = log.lastRevision(watermark.lineage());
+                    if (last < watermark.revision()) {
                         var lost = "the end of the archive is missing";
                         problems.add(
                                 new RepositoryProblem(
-                                        place(mark.lineage()),
+                                        place(watermark.lineage()),
                                         "the archive reached revision %d, but the backup store ends at %d: segments were deleted, or the store was rolled back"
-                                                .formatted(mark.revision(), last),
-                                        window.lacking(
-                                                new Hole(
-                                                        mark.lineage(),
+                                                .formatted(watermark.revision(), last),
+                                        window.missingFrom(
+                                                new MissingRange(
+                                                        watermark.lineage(),
                                                         last + 1,
-                                                        mark.revision(),
+                                                        watermark.revision(),
                                                         List.of(lost)))));
                     }
                 });

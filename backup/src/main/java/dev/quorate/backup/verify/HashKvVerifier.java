@@ -30,28 +30,25 @@ import java.util.stream.Collectors;
 /// during archiving.
 final class HashKvVerifier {
     private final ChangeLog log;
-    private final LogCatalog catalogue;
+    private final LogCatalog catalog;
     private final ScratchDirectory scratch;
     private final Optional<MemberId> only;
 
     /// @param only the member of a single-member cluster; empty if the cluster may have more
     HashKvVerifier(
-            ChangeLog log,
-            LogCatalog catalogue,
-            ScratchDirectory scratch,
-            Optional<MemberId> only) {
+            ChangeLog log, LogCatalog catalog, ScratchDirectory scratch, Optional<MemberId> only) {
         this.log = log;
-        this.catalogue = catalogue;
+        this.catalog = catalog;
         this.scratch = scratch;
         this.only = only;
     }
 
     /// The result of the comparison.
     sealed interface Answer {
-        record Proven(Sampled sample) implements Answer {}
+        record Verified(Sampled sample) implements Answer {}
 
         /// The snapshot and changes differ from the samples of several members.
-        record Contradicted(String problem, Sampled sample) implements Answer {}
+        record Mismatch(String problem, Sampled sample) implements Answer {}
 
         /// The snapshot and changes differ from one member's sample, so either side may be corrupt.
         record Disputed(String problem) implements Answer {}
@@ -67,7 +64,7 @@ final class HashKvVerifier {
             return new Answer.Unknown("the archive has no HashKV sample for this snapshot");
         }
         try {
-            return compare(manifest, file, marks(entry.get(), manifest));
+            return compare(manifest, file, samples(entry.get(), manifest));
         } catch (SegmentException | NoSuchFileException lost) {
             // The segment check reports the details.
             return new Answer.Unknown(
@@ -80,66 +77,69 @@ final class HashKvVerifier {
         }
     }
 
-    private Answer compare(Manifest manifest, Path file, List<HashKvSample> marks)
+    private Answer compare(Manifest manifest, Path file, List<HashKvSample> samples)
             throws IOException, InterruptedException {
         try (var base = SnapshotFile.open(file)) {
             var rebuild =
                     Rebuild.from(base)
-                            .events(new LogEventSource(log, catalogue, manifest.lineage(), scratch))
-                            .upTo(marks.getFirst().revision());
-            return compare(rebuild, marks, manifest.source().member());
+                            .events(new LogEventSource(log, catalog, manifest.lineage(), scratch))
+                            .upTo(samples.getFirst().revision());
+            return compare(rebuild, samples, manifest.source().member());
         } catch (RebuildException hole) {
             return new Answer.Unknown(
                     "the archive is incomplete up to revision %d: %s"
-                            .formatted(marks.getFirst().revision(), hole.getMessage()));
+                            .formatted(samples.getFirst().revision(), hole.getMessage()));
         }
     }
 
     /// Returns the segment with the best sample at or after the snapshot's revision.
     private Optional<Entry> nearest(Manifest manifest) {
-        return catalogue.segments().stream()
+        return catalog.segments().stream()
                 .filter(entry -> entry.lineage().equals(manifest.lineage()))
                 .filter(entry -> first(listed(entry), manifest).isPresent())
                 .min(
                         Comparator.comparing(
                                 (Entry entry) -> first(listed(entry), manifest).orElseThrow(),
-                                telling(manifest.source().member())));
+                                preference(manifest.source().member())));
     }
 
     /// Prefers samples from members other than the snapshot's source, then samples that need the
     /// fewest changes replayed.
-    private static Comparator<HashKvSample> telling(MemberId source) {
-        return Comparator.comparing((HashKvSample mark) -> mark.member().equals(source))
+    private static Comparator<HashKvSample> preference(MemberId source) {
+        return Comparator.comparing((HashKvSample sample) -> sample.member().equals(source))
                 .thenComparingLong(HashKvSample::revision);
     }
 
     /// Returns the samples in the footer, which are masked for an encrypted segment.
     private static List<HashKvSample> listed(Entry entry) {
-        return entry.segment().seal().map(EncryptionHeader::marks).orElse(entry.segment().marks());
+        return entry.segment()
+                .encryption()
+                .map(EncryptionHeader::samples)
+                .orElse(entry.segment().samples());
     }
 
-    private static Optional<HashKvSample> first(List<HashKvSample> marks, Manifest manifest) {
-        return marks.stream()
-                .filter(mark -> mark.revision() >= manifest.revision())
-                .filter(mark -> mark.compactRevision() >= manifest.compactRevision())
-                .min(telling(manifest.source().member()));
+    private static Optional<HashKvSample> first(List<HashKvSample> samples, Manifest manifest) {
+        return samples.stream()
+                .filter(sample -> sample.revision() >= manifest.revision())
+                .filter(sample -> sample.compactRevision() >= manifest.compactRevision())
+                .min(preference(manifest.source().member()));
     }
 
     /// Returns the samples of all members at the revision of the best sample.
-    private List<HashKvSample> marks(Entry entry, Manifest manifest) throws IOException {
-        var marks = log.marks(entry, scratch);
-        var nearest = first(marks, manifest).orElseThrow();
-        return marks.stream().filter(mark -> mark.revision() == nearest.revision()).toList();
+    private List<HashKvSample> samples(Entry entry, Manifest manifest) throws IOException {
+        var samples = log.samples(entry, scratch);
+        var nearest = first(samples, manifest).orElseThrow();
+        return samples.stream().filter(sample -> sample.revision() == nearest.revision()).toList();
     }
 
-    private Answer compare(Rebuild rebuild, List<HashKvSample> marks, MemberId source)
+    private Answer compare(Rebuild rebuild, List<HashKvSample> samples, MemberId source)
             throws IOException, InterruptedException {
         var agreed = new ArrayList<HashKvSample>();
         var contradicting = new ArrayList<HashKvSample>();
-        for (var mark : marks) {
-            if (rebuild.hashKv(mark.revision(), mark.compactRevision())
+        for (var sample : samples) {
+            if (rebuild.hashKv(sample.revision(), sample.compactRevision())
                     instanceof HashKv.Hash ours) {
-                (ours.agreesWith(mark.hash()) ? agreed : contradicting).add(mark);
+                (ours.matches(sample.hash()) ? agreed : contradicting).add(sample);
             }
         }
         if (contradicting.isEmpty()) {
@@ -147,40 +147,40 @@ final class HashKvVerifier {
                 return new Answer.Unknown(
                         "the HashKV samples are not comparable with the snapshot");
             }
-            return vouched(agreed, source)
-                    ? new Answer.Proven(sampled(agreed))
+            return confirmed(agreed, source)
+                    ? new Answer.Verified(sampled(agreed))
                     : new Answer.Unknown(
                             "only the member that provided the snapshot confirmed its HashKV");
         }
-        var told =
+        var details =
                 contradicting.stream()
-                        .map(HashKvVerifier::contradiction)
+                        .map(HashKvVerifier::mismatch)
                         .collect(Collectors.joining("; "));
         if (!agreed.isEmpty()) {
-            return new Answer.Disputed("the members disagree with each other: " + told);
+            return new Answer.Disputed("the members disagree with each other: " + details);
         }
         return contradicting.stream().map(HashKvSample::member).distinct().count() > 1
-                ? new Answer.Contradicted(told, sampled(contradicting))
+                ? new Answer.Mismatch(details, sampled(contradicting))
                 : new Answer.Disputed(
-                        "either the backup or the only sampled member is corrupt: " + told);
+                        "either the backup or the only sampled member is corrupt: " + details);
     }
 
     /// The source member cannot confirm its own snapshot unless it is the only member.
-    private boolean vouched(List<HashKvSample> agreed, MemberId source) {
+    private boolean confirmed(List<HashKvSample> agreed, MemberId source) {
         return only.equals(Optional.of(source))
-                || agreed.stream().anyMatch(mark -> !mark.member().equals(source));
+                || agreed.stream().anyMatch(sample -> !sample.member().equals(source));
     }
 
     /// Omits the hashes, because verification records are not encrypted.
-    private static String contradiction(HashKvSample mark) {
+    private static String mismatch(HashKvSample sample) {
         return "HashKV at revision %d does not match member %s (compact revision %d)"
-                .formatted(mark.revision(), mark.member(), mark.compactRevision());
+                .formatted(sample.revision(), sample.member(), sample.compactRevision());
     }
 
-    private static Sampled sampled(List<HashKvSample> marks) {
-        var last = marks.getLast();
+    private static Sampled sampled(List<HashKvSample> samples) {
+        var last = samples.getLast();
         return new Sampled(
-                marks.stream().map(HashKvSample::member).toList(),
+                samples.stream().map(HashKvSample::member).toList(),
                 last.revision(),
                 last.compactRevision(),
                 last.at());

@@ -13,11 +13,11 @@ import java.lang.foreign.MemorySegment;
 
 /// Provides archived changes to the snapshot rebuild, downloading one segment at a time.
 record LogEventSource(
-        ChangeLog log, LogCatalog catalogue, LineageId lineage, ScratchDirectory scratch)
+        ChangeLog log, LogCatalog catalog, LineageId lineage, ScratchDirectory scratch)
         implements EventSource {
     @Override
     public Cursor after(long revision) {
-        return new Reading(log.read(catalogue, lineage, revision, scratch));
+        return new Reading(log.read(catalog, lineage, revision, scratch));
     }
 
     private static final class Reading implements Cursor {

@@ -13,7 +13,7 @@ import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.RecoveryWindow;
-import dev.quorate.backup.log.RecoveryWindow.Hole;
+import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 import dev.quorate.backup.log.segment.ChainKey;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.status.ChainKeys;
@@ -41,69 +41,72 @@ import java.util.stream.Stream;
 /// Verifies all or a rotating share of a cluster's backups and segments, and checks that no object
 /// known to this manager is missing.
 public final class RepositoryCheck {
-    private final BackupRepository backups;
+    private final BackupRepository repository;
     private final ChangeLog log;
     private final VerifyingKey trusted;
-    private final VerifyOptions looker;
+    private final VerifyOptions options;
     private final BackupVerifier verifier;
-    private final Known known;
+    private final LocalState local;
     private final ScratchDirectory scratch;
     private final TransferListener listener;
 
     /// The local state that the check uses in addition to the store.
     ///
-    /// @param highest the data that the store must contain; see [HighWatermark]
-    /// @param turn the file that records the last verified segment; empty to always start at the
-    ///   first
-    /// @param home the cluster's state directory, if its last backup went to this store
+    /// @param watermark the data that the store must contain; see [HighWatermark]
+    /// @param cursorFile the file that records the last verified segment; empty to always start at
+    ///   the first
+    /// @param state the cluster's state directory, if its last backup went to this store
     /// @param chains the chain key of each lineage, or [ChainKey#NONE] if unavailable
-    /// @param lateBase the pending base snapshot, if any
-    public record Known(
-            HighWatermark highest,
-            Optional<Path> turn,
-            Optional<FileClusterState> home,
+    /// @param pendingSnapshot the pending base snapshot, if any
+    public record LocalState(
+            HighWatermark watermark,
+            Optional<Path> cursorFile,
+            Optional<FileClusterState> state,
             Function<LineageId, ChainKey> chains,
-            Optional<PendingBaseSnapshot.Due> lateBase) {
-        public static final Known NOTHING = new Known(HighWatermark.NONE, Optional.empty());
+            Optional<PendingBaseSnapshot.Due> pendingSnapshot) {
+        public static final LocalState NONE = new LocalState(HighWatermark.NONE, Optional.empty());
 
-        public Known(HighWatermark highest, Optional<Path> turn) {
-            this(highest, turn, Optional.empty(), _ -> ChainKey.NONE, Optional.empty());
+        public LocalState(HighWatermark watermark, Optional<Path> cursorFile) {
+            this(watermark, cursorFile, Optional.empty(), _ -> ChainKey.NONE, Optional.empty());
         }
 
         /// Reads the local state. Progress is saved only if the state directory is writable.
-        public static Known of(FileClusterState home, HighWatermark highest) throws IOException {
+        public static LocalState of(FileClusterState state, HighWatermark watermark)
+                throws IOException {
             // The last escrow was uploaded to the same store as the last backup.
             var elsewhere =
-                    LatestBackup.read(home)
+                    LatestBackup.read(state)
                             .flatMap(latest -> BackupId.parse(latest.id()))
-                            .filter(last -> !highest.backup().equals(Optional.of(last)))
+                            .filter(last -> !watermark.backup().equals(Optional.of(last)))
                             .isPresent();
-            return new Known(
-                    highest,
-                    home.writable()
+            return new LocalState(
+                    watermark,
+                    state.writable()
                             ? Optional.of(
-                                    home.directory().resolve("records").resolve("verified-segment"))
+                                    state.directory()
+                                            .resolve("records")
+                                            .resolve("verified-segment"))
                             : Optional.empty(),
-                    highest.backup().filter(_ -> !elsewhere).map(_ -> home),
-                    ChainKeys.known(home),
-                    PendingBaseSnapshot.due(home));
+                    watermark.backup().filter(_ -> !elsewhere).map(_ -> state),
+                    ChainKeys.known(state),
+                    PendingBaseSnapshot.due(state));
         }
     }
 
     public RepositoryCheck(
-            BackupRepository backups,
+            BackupRepository repository,
             ChangeLog log,
             VerifyingKey trusted,
-            VerifyOptions looker,
-            Known known,
+            VerifyOptions options,
+            LocalState local,
             ScratchDirectory scratch,
             TransferListener listener) {
-        this.backups = backups;
+        this.repository = repository;
         this.log = log;
         this.trusted = trusted;
-        this.looker = looker;
-        this.verifier = new BackupVerifier(backups, trusted, looker);
-        this.known = known;
+        this.options = options;
+        this.verifier = new BackupVerifier(repository, trusted, options);
+        this.local = local;
         this.scratch = scratch;
         this.listener = listener;
     }
@@ -115,31 +118,31 @@ public final class RepositoryCheck {
     /// @param level the level for backups; see [BackupVerifier#verify]
     public VerificationReport run(int percent, VerificationLevel level)
             throws IOException, InterruptedException {
-        var stored = backups.catalogue();
-        var catalogue = stored.promised();
-        var segments = log.catalogue();
-        var window = RecoveryWindow.of(catalogue, segments, trusted);
+        var stored = repository.catalog();
+        var catalog = stored.assumingComplete();
+        var segments = log.catalog();
+        var window = RecoveryWindow.of(catalog, segments, trusted);
         var problems = new ArrayList<RepositoryProblem>();
         var checker = verifier.with(log, segments);
-        var looked = new ArrayList<Verdict>();
-        for (var backup : due(catalogue, percent)) {
-            looked.add(checker.verify(backup, level, scratch, listener));
+        var checked = new ArrayList<Verdict>();
+        for (var backup : due(catalog, percent)) {
+            checked.add(checker.verify(backup, level, scratch, listener));
         }
-        var verdicts = withoutRemoved(looked);
+        var verdicts = withoutRemoved(checked);
         var due = due(segments, percent);
-        var entries = withDamaged(due, segments);
-        var damaged = new LinkedHashMap<Entry, RepositoryProblem>();
+        var entries = withKnownCorrupt(due, segments);
+        var corrupt = new LinkedHashMap<Entry, RepositoryProblem>();
         for (var entry : entries) {
-            inspect(entry, catalogue, segments, window)
-                    .ifPresent(problem -> damaged.put(entry, problem));
+            inspect(entry, catalog, segments, window)
+                    .ifPresent(problem -> corrupt.put(entry, problem));
         }
-        var left = withoutReplaced(damaged);
+        var left = withoutReplaced(corrupt);
         problems.addAll(left.values());
-        rememberDamaged(left.keySet(), entries, segments);
-        rememberTurn(due, percent);
-        problems.addAll(0, ofBackups(verdicts, catalogue, segments, window));
-        var whole = new CompletenessCheck(catalogue, segments, window, known, trusted);
-        problems.addAll(whole.problems());
+        saveCorrupt(left.keySet(), entries, segments);
+        saveCursor(due, percent);
+        problems.addAll(0, ofBackups(verdicts, catalog, segments, window));
+        var completeness = new CompletenessCheck(catalog, segments, window, local, trusted);
+        problems.addAll(completeness.problems());
         problems.addAll(ofRecords());
         return new VerificationReport(
                 verdicts,
@@ -151,24 +154,25 @@ public final class RepositoryCheck {
                                 .sum()
                         + entries.stream().mapToLong(at -> at.segment().objectBytes()).sum(),
                 problems,
-                whole.awaited(),
+                completeness.awaited(),
                 good(stored, verdicts));
     }
 
     /// Verifies a single backup.
     public VerificationReport one(Backup backup, VerificationLevel level)
             throws IOException, InterruptedException {
-        var stored = backups.catalogue();
-        var catalogue = stored.promised();
-        var segments = log.catalogue();
-        var window = RecoveryWindow.of(catalogue, segments, trusted);
+        var stored = repository.catalog();
+        var catalog = stored.assumingComplete();
+        var segments = log.catalog();
+        var window = RecoveryWindow.of(catalog, segments, trusted);
         var verdicts =
                 List.of(
                         verifier.with(log, segments)
-                                .verify(backup.promised(), level, scratch, listener));
-        var problems = new ArrayList<>(ofBackups(verdicts, catalogue, segments, window));
-        backups.strangeProofs(trusted, backup.manifest())
-                .forEach(strange -> problems.add(RepositoryProblem.of(strange)));
+                                .verify(backup.assumingComplete(), level, scratch, listener));
+        var problems = new ArrayList<>(ofBackups(verdicts, catalog, segments, window));
+        repository
+                .untrustedRecords(trusted, backup.manifest())
+                .forEach(untrusted -> problems.add(RepositoryProblem.of(untrusted)));
         return new VerificationReport(
                 verdicts,
                 0,
@@ -180,50 +184,50 @@ public final class RepositoryCheck {
 
     /// Selects the backups to verify. Untrusted backups can claim any size and age, so they do not
     /// count toward the share. They are reported every time, without reading their data.
-    private List<Backup> due(Catalog catalogue, int percent) {
+    private List<Backup> due(Catalog catalog, int percent) {
         var due =
                 VerificationSampler.first(
-                        catalogue.backups().stream()
+                        catalog.backups().stream()
                                 .filter(this::ours)
-                                .sorted(Comparator.comparing(Backup::lookedAt))
+                                .sorted(Comparator.comparing(Backup::checkedAt))
                                 .toList(),
                         backup -> backup.manifest().stored().bytes(),
                         percent);
         return Stream.concat(
-                        due.stream(), catalogue.backups().stream().filter(backup -> !ours(backup)))
+                        due.stream(), catalog.backups().stream().filter(backup -> !ours(backup)))
                 .toList();
     }
 
     private boolean ours(Backup backup) {
-        return backup.signing().by(trusted);
+        return backup.signatureStatus().isSignedBy(trusted);
     }
 
     private List<Entry> due(LogCatalog segments, int percent) throws IOException {
-        var row = segments.segments().stream().sorted(Comparator.comparing(Entry::key)).toList();
-        var turned =
-                known.turn().isPresent() && Files.exists(known.turn().get())
-                        ? VerificationSampler.behind(
-                                row,
+        var sorted = segments.segments().stream().sorted(Comparator.comparing(Entry::key)).toList();
+        var rotated =
+                local.cursorFile().isPresent() && Files.exists(local.cursorFile().get())
+                        ? VerificationSampler.rotateAfter(
+                                sorted,
                                 entry -> entry.key().text(),
-                                Files.readString(known.turn().get()).strip())
-                        : row;
-        return VerificationSampler.first(turned, entry -> entry.segment().objectBytes(), percent);
+                                Files.readString(local.cursorFile().get()).strip())
+                        : sorted;
+        return VerificationSampler.first(rotated, entry -> entry.segment().objectBytes(), percent);
     }
 
     /// Adds the segments that were corrupt last time. Their regular turn could be days away, and
     /// the recovery window still includes their revisions.
-    private List<Entry> withDamaged(List<Entry> due, LogCatalog segments) throws IOException {
-        var damaged = damagedBefore();
+    private List<Entry> withKnownCorrupt(List<Entry> due, LogCatalog segments) throws IOException {
+        var corrupt = knownCorrupt();
         return Stream.concat(
                         due.stream(),
                         segments.segments().stream()
-                                .filter(entry -> damaged.contains(entry.key().text())))
+                                .filter(entry -> corrupt.contains(entry.key().text())))
                 .distinct()
                 .toList();
     }
 
-    private Set<String> damagedBefore() throws IOException {
-        var file = damagedFile();
+    private Set<String> knownCorrupt() throws IOException {
+        var file = corruptListFile();
         return file.isPresent() && Files.exists(file.get())
                 ? Set.copyOf(Files.readAllLines(file.get()))
                 : Set.of();
@@ -232,21 +236,21 @@ public final class RepositoryCheck {
     /// Saves the list of corrupt segments, preserving entries that a concurrent check added.
     ///
     /// @param read the segments checked in this run
-    private void rememberDamaged(Set<Entry> damaged, List<Entry> read, LogCatalog segments)
+    private void saveCorrupt(Set<Entry> corrupt, List<Entry> read, LogCatalog segments)
             throws IOException {
-        var before = damagedBefore();
+        var before = knownCorrupt();
         var now =
                 segments.segments().stream()
                         .filter(entry ->
-                                damaged.contains(entry)
+                                corrupt.contains(entry)
                                         || (before.contains(entry.key().text())
                                                 && !read.contains(entry)))
                         .map(entry -> entry.key().text())
                         .collect(Collectors.toSet());
-        if (damagedFile().isPresent() && !now.equals(before)) {
-            looker.before().pass();
+        if (corruptListFile().isPresent() && !now.equals(before)) {
+            options.before().pass();
             DurableFiles.replace(
-                    damagedFile().get(),
+                    corruptListFile().get(),
                     now.stream()
                             .map(key -> key + "\n")
                             .collect(Collectors.joining())
@@ -255,17 +259,19 @@ public final class RepositoryCheck {
     }
 
     /// Applies only to the store of the last backup, because another store may have an intact copy.
-    private Optional<Path> damagedFile() {
-        return known.turn()
-                .filter(_ -> known.highest().backup().isPresent())
-                .map(turn -> turn.resolveSibling("corrupt-segments"));
+    private Optional<Path> corruptListFile() {
+        return local.cursorFile()
+                .filter(_ -> local.watermark().backup().isPresent())
+                .map(cursorFile -> cursorFile.resolveSibling("corrupt-segments"));
     }
 
-    private void rememberTurn(List<Entry> entries, int percent) throws IOException {
-        if (known.turn().isPresent() && percent < VerificationSampler.WHOLE && !entries.isEmpty()) {
-            looker.before().pass();
+    private void saveCursor(List<Entry> entries, int percent) throws IOException {
+        if (local.cursorFile().isPresent()
+                && percent < VerificationSampler.ALL_PERCENT
+                && !entries.isEmpty()) {
+            options.before().pass();
             DurableFiles.replace(
-                    known.turn().get(),
+                    local.cursorFile().get(),
                     (entries.getLast().key().text() + "\n").getBytes(StandardCharsets.US_ASCII));
         }
     }
@@ -276,34 +282,34 @@ public final class RepositoryCheck {
         if (verdicts.stream().allMatch(Verdict::ok)) {
             return verdicts;
         }
-        var now = backups.catalogue();
+        var now = repository.catalog();
         var left = new ArrayList<Verdict>();
         for (var verdict : verdicts) {
             var manifest = verdict.backup().manifest();
-            if (verdict.ok() || backups.published(manifest) || !outlived(manifest, now)) {
+            if (verdict.ok() || repository.published(manifest) || !superseded(manifest, now)) {
                 left.add(verdict);
             }
         }
         return left;
     }
 
-    private boolean outlived(Manifest manifest, Catalog now) {
+    private boolean superseded(Manifest manifest, Catalog now) {
         return now.backups().stream()
                 .anyMatch(later ->
                         later.lineage().equals(manifest.lineage())
                                 && later.manifest().revision() >= manifest.revision()
-                                && later.choosable(trusted));
+                                && later.selectable(trusted));
     }
 
     /// Drops the failures of segments that were merged or deleted by retention during the check.
-    private Map<Entry, RepositoryProblem> withoutReplaced(Map<Entry, RepositoryProblem> damaged)
+    private Map<Entry, RepositoryProblem> withoutReplaced(Map<Entry, RepositoryProblem> corrupt)
             throws IOException {
-        if (damaged.isEmpty()) {
-            return damaged;
+        if (corrupt.isEmpty()) {
+            return corrupt;
         }
-        var now = log.catalogue();
-        var left = new LinkedHashMap<>(damaged);
-        for (var entry : damaged.keySet()) {
+        var now = log.catalog();
+        var left = new LinkedHashMap<>(corrupt);
+        for (var entry : corrupt.keySet()) {
             if (!log.published(entry) && now.accountsFor(entry)) {
                 left.remove(entry);
             }
@@ -312,27 +318,27 @@ public final class RepositoryCheck {
     }
 
     private Optional<RepositoryProblem> inspect(
-            Entry entry, Catalog catalogue, LogCatalog segments, RecoveryWindow window)
+            Entry entry, Catalog catalog, LogCatalog segments, RecoveryWindow window)
             throws IOException {
-        looker.before().pass();
-        listener.begun("reading " + entry.name(), entry.segment().objectBytes());
+        options.before().pass();
+        listener.started("reading " + entry.name(), entry.segment().objectBytes());
         var problem = log.inspect(entry, scratch);
-        listener.moved(entry.segment().objectBytes());
+        listener.transferred(entry.segment().objectBytes());
         return problem.map(text -> {
-            var left = RecoveryWindow.of(catalogue, segments.without(entry), trusted);
+            var left = RecoveryWindow.of(catalog, segments.without(entry), trusted);
             return new RepositoryProblem(entry.key().text(), text, window.lostIn(left, text));
         });
     }
 
     private List<RepositoryProblem> ofBackups(
-            List<Verdict> verdicts, Catalog catalogue, LogCatalog segments, RecoveryWindow window) {
+            List<Verdict> verdicts, Catalog catalog, LogCatalog segments, RecoveryWindow window) {
         var findings = new ArrayList<RepositoryProblem>();
         for (var verdict : verdicts) {
             verdict.problem()
                     .ifPresent(problem -> {
                         var left =
                                 RecoveryWindow.of(
-                                        catalogue.without(verdict.backup()), segments, trusted);
+                                        catalog.without(verdict.backup()), segments, trusted);
                         findings.add(
                                 new RepositoryProblem(
                                         verdict.backup().id().toString(),
@@ -340,14 +346,13 @@ public final class RepositoryCheck {
                                         window.lostIn(left, problem)));
                     });
             verdict.wrongChanges()
-                    .ifPresent(
-                            wrong -> findings.add(ofChanges(wrong, catalogue, segments, window)));
+                    .ifPresent(wrong -> findings.add(ofChanges(wrong, catalog, segments, window)));
         }
         return findings;
     }
 
     private RepositoryProblem ofChanges(
-            Hole wrong, Catalog catalogue, LogCatalog segments, RecoveryWindow window) {
+            MissingRange wrong, Catalog catalog, LogCatalog segments, RecoveryWindow window) {
         var entries =
                 segments.segments().stream()
                         .filter(entry ->
@@ -355,7 +360,7 @@ public final class RepositoryCheck {
                                         && entry.first() <= wrong.last()
                                         && entry.last() >= wrong.first())
                         .toList();
-        var left = RecoveryWindow.of(catalogue, segments.without(entries), trusted);
+        var left = RecoveryWindow.of(catalog, segments.without(entries), trusted);
         var problem = String.join("; ", wrong.reasons());
         return new RepositoryProblem(
                 CompletenessCheck.place(wrong.lineage()), problem, window.lostIn(left, problem));
@@ -363,23 +368,23 @@ public final class RepositoryCheck {
 
     /// Reports untrusted cluster and lineage manifests, verification records and escrow objects.
     private List<RepositoryProblem> ofRecords() throws IOException {
-        looker.before().pass();
-        var strange = new ArrayList<>(backups.lineages(trusted).strange());
-        strange.addAll(backups.strangeProofs(trusted));
-        backups.strangeCard(trusted).ifPresent(strange::add);
-        if (known.home().isPresent()) {
-            backups.strangeEscrow(known.home().get()).ifPresent(strange::add);
+        options.before().pass();
+        var untrusted = new ArrayList<>(repository.lineages(trusted).untrusted());
+        untrusted.addAll(repository.untrustedRecords(trusted));
+        repository.untrustedClusterManifest(trusted).ifPresent(untrusted::add);
+        if (local.state().isPresent()) {
+            repository.foreignEscrow(local.state().get()).ifPresent(untrusted::add);
         }
-        return strange.stream().map(RepositoryProblem::of).toList();
+        return untrusted.stream().map(RepositoryProblem::of).toList();
     }
 
     private Optional<BackupId> good(Catalog stored, List<Verdict> verdicts) {
         return stored.backups().stream()
-                .filter(backup -> backup.choosable(trusted))
+                .filter(backup -> backup.selectable(trusted))
                 .filter(backup ->
                         verdicts.stream()
                                 .filter(at -> !at.ok())
-                                .noneMatch(at -> at.backup().equals(backup.promised())))
+                                .noneMatch(at -> at.backup().equals(backup.assumingComplete())))
                 .map(Backup::id)
                 .max(Comparator.naturalOrder());
     }

@@ -1,7 +1,7 @@
 package dev.quorate.backup.verify;
 
 import dev.quorate.backup.catalog.Catalog.Unreadable;
-import dev.quorate.backup.log.RecoveryWindow.Hole;
+import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 
 import java.util.List;
 
@@ -11,13 +11,13 @@ import java.util.List;
 /// @param problem the description, with the byte offset if known
 /// @param affected the revisions that cannot be restored as a result; empty if other objects cover
 ///   them
-public record RepositoryProblem(String object, String problem, List<Hole> affected) {
+public record RepositoryProblem(String object, String problem, List<MissingRange> affected) {
     public RepositoryProblem {
         affected = List.copyOf(affected);
     }
 
     /// Creates a problem that affects no revisions.
-    static RepositoryProblem of(Unreadable strange) {
-        return new RepositoryProblem(strange.object().text(), strange.reason(), List.of());
+    static RepositoryProblem of(Unreadable object) {
+        return new RepositoryProblem(object.object().text(), object.reason(), List.of());
     }
 }

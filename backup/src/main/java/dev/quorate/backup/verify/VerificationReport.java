@@ -1,7 +1,7 @@
 package dev.quorate.backup.verify;
 
 import dev.quorate.backup.format.BackupId;
-import dev.quorate.backup.log.RecoveryWindow.Hole;
+import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 import dev.quorate.backup.verify.BackupVerifier.Verdict;
 
 import java.util.List;
@@ -19,7 +19,7 @@ public record VerificationReport(
         int segments,
         long bytes,
         List<RepositoryProblem> problems,
-        List<Hole> awaited,
+        List<MissingRange> awaited,
         Optional<BackupId> good) {
     public VerificationReport {
         verdicts = List.copyOf(verdicts);

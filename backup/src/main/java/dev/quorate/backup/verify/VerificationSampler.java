@@ -8,17 +8,17 @@ import java.util.function.ToLongFunction;
 
 /// Selects the next objects to verify, round-robin, up to a fraction of the total bytes.
 final class VerificationSampler {
-    static final int WHOLE = 100;
+    static final int ALL_PERCENT = 100;
 
     private VerificationSampler() {}
 
-    /// @param row the objects in order of priority
-    static <T> List<T> first(List<T> row, ToLongFunction<T> bytes, int percent) {
-        long all = row.stream().mapToLong(bytes).sum();
-        long wanted = Math.ceilDiv(all * percent, WHOLE);
+    /// @param objects the objects in order of priority
+    static <T> List<T> first(List<T> objects, ToLongFunction<T> bytes, int percent) {
+        long all = objects.stream().mapToLong(bytes).sum();
+        long wanted = Math.ceilDiv(all * percent, ALL_PERCENT);
         var chosen = new ArrayList<T>();
         long sum = 0;
-        for (var one : row) {
+        for (var one : objects) {
             if (sum >= wanted) {
                 break;
             }
@@ -30,11 +30,12 @@ final class VerificationSampler {
 
     /// Rotates the list so that it starts after the last verified object.
     ///
-    /// @param row sorted by name
-    static <T> List<T> behind(List<T> row, Function<T, String> name, String last) {
-        var turned = new ArrayList<>(row);
-        int had = (int) row.stream().filter(one -> name.apply(one).compareTo(last) <= 0).count();
-        Collections.rotate(turned, -had);
-        return turned;
+    /// @param objects sorted by name
+    static <T> List<T> rotateAfter(List<T> objects, Function<T, String> name, String last) {
+        var rotated = new ArrayList<>(objects);
+        int had =
+                (int) objects.stream().filter(one -> name.apply(one).compareTo(last) <= 0).count();
+        Collections.rotate(rotated, -had);
+        return rotated;
     }
 }

@@ -8,11 +8,11 @@ import java.util.Optional;
 
 /// The options for a verification run.
 ///
-/// @param prover the private half of the trusted key, for signing verification records; without it,
+/// @param signer the private half of the trusted key, for signing verification records; without it,
 ///   results are reported but not stored
 /// @param before called before each check and before its result is stored
 public record VerifyOptions(
-        Optional<SigningKey> prover,
+        Optional<SigningKey> signer,
         String toolVersion,
         InstantSource clock,
         SnapshotUploader.Gate before) {}

@@ -23,15 +23,15 @@ class ArchiverProgressTest {
     void discardsSamplesFromPreviousLineage(@TempDir Path spool) {
         var progress = new ArchiverProgress(new Spool(spool, "store"));
         progress.startFrom(BEFORE, 1_000, 1_000);
-        progress.mark(BEFORE, MARK);
+        progress.addSample(BEFORE, MARK);
 
         progress.startFrom(AFTER, 900, 900);
         // A response to an earlier request arrives late.
-        progress.mark(BEFORE, MARK);
+        progress.addSample(BEFORE, MARK);
 
-        assertThat(progress.takeMarks(1_000)).isEmpty();
-        progress.mark(AFTER, MARK);
-        assertThat(progress.takeMarks(1_000)).containsExactly(MARK);
+        assertThat(progress.takeSamples(1_000)).isEmpty();
+        progress.addSample(AFTER, MARK);
+        assertThat(progress.takeSamples(1_000)).containsExactly(MARK);
     }
 
     @Test

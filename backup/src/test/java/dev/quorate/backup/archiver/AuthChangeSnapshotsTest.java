@@ -31,14 +31,14 @@ class AuthChangeSnapshotsTest {
 
     @Test
     void takesOneSnapshotPerChange() throws Exception {
-        users.saw(BEFORE);
-        users.saw(BEFORE);
+        users.observe(BEFORE);
+        users.observe(BEFORE);
         assertThat(asked).isZero();
 
-        users.saw(AFTER);
-        users.saw(AFTER);
-        users.saw(AuthState.UNKNOWN);
-        users.saw(AFTER);
+        users.observe(AFTER);
+        users.observe(AFTER);
+        users.observe(AuthState.UNKNOWN);
+        users.observe(AFTER);
 
         assertThat(asked).isOne();
     }
@@ -47,29 +47,29 @@ class AuthChangeSnapshotsTest {
     void takesMissedSnapshotAfterRestart() throws Exception {
         kept = BEFORE;
         storeAway = true;
-        assertThatExceptionOfType(IOException.class).isThrownBy(() -> users.saw(AFTER));
+        assertThatExceptionOfType(IOException.class).isThrownBy(() -> users.observe(AFTER));
         storeAway = false;
 
         var next = new AuthChangeSnapshots(this::take, () -> kept);
-        next.saw(AFTER);
+        next.observe(AFTER);
         assertThat(asked).isEqualTo(2);
 
         kept = AFTER;
-        new AuthChangeSnapshots(this::take, () -> kept).saw(AFTER);
+        new AuthChangeSnapshots(this::take, () -> kept).observe(AFTER);
         assertThat(asked).isEqualTo(2);
     }
 
     @Test
     void delaysSnapshotForChangeSoonAfterAnother() throws Exception {
         var later = new AuthState(true, 9);
-        users.saw(BEFORE);
-        users.saw(AFTER);
+        users.observe(BEFORE);
+        users.observe(AFTER);
 
-        users.saw(later);
+        users.observe(later);
         assertThat(asked).isOne();
         assertThat(users.waiting()).isTrue();
 
-        users.saw(later);
+        users.observe(later);
         assertThat(asked).isEqualTo(2);
         assertThat(users.waiting()).isFalse();
     }
@@ -77,12 +77,12 @@ class AuthChangeSnapshotsTest {
     @Test
     void skipsSnapshotWhenScheduledOneIncludesChange() throws Exception {
         var later = new AuthState(true, 9);
-        users.saw(BEFORE);
-        users.saw(AFTER);
-        users.saw(later);
+        users.observe(BEFORE);
+        users.observe(AFTER);
+        users.observe(later);
         kept = later;
 
-        users.saw(later);
+        users.observe(later);
 
         assertThat(asked).isOne();
         assertThat(users.waiting()).isFalse();
@@ -91,9 +91,9 @@ class AuthChangeSnapshotsTest {
     /// Simulates 12 hours at one poll every 30 seconds.
     @Test
     void limitsFrequentChangesToOneSnapshotPerHour() throws Exception {
-        users.saw(BEFORE);
+        users.observe(BEFORE);
         for (int look = 0; look < 1440; look++) {
-            users.saw(new AuthState(true, 8 + look / 10));
+            users.observe(new AuthState(true, 8 + look / 10));
         }
 
         assertThat(asked).isLessThan(20);
@@ -101,19 +101,19 @@ class AuthChangeSnapshotsTest {
 
     @Test
     void retriesFailedSnapshotWithBackoff() throws Exception {
-        users.saw(BEFORE);
+        users.observe(BEFORE);
         storeAway = true;
-        assertThatExceptionOfType(IOException.class).isThrownBy(() -> users.saw(AFTER));
-        users.saw(AFTER);
-        assertThatExceptionOfType(IOException.class).isThrownBy(() -> users.saw(AFTER));
+        assertThatExceptionOfType(IOException.class).isThrownBy(() -> users.observe(AFTER));
+        users.observe(AFTER);
+        assertThatExceptionOfType(IOException.class).isThrownBy(() -> users.observe(AFTER));
         storeAway = false;
         for (int look = 1; look <= 4; look++) {
             assertThat(asked).isEqualTo(2);
-            users.saw(AFTER);
+            users.observe(AFTER);
         }
 
         assertThat(asked).isEqualTo(3);
-        users.saw(AFTER);
+        users.observe(AFTER);
         assertThat(asked).isEqualTo(3);
     }
 }

@@ -119,18 +119,19 @@ class ClusterSamplerTest {
         var progress = new ArchiverProgress(new Spool(spool, "store"));
         progress.startFrom(new LineageId("00000000000000c1-aa"), 1, 1);
         progress.connected(FOLLOWER);
-        var inspection =
+        var sampler =
                 new ClusterSampler(
                         changes,
                         ETCD,
                         List::of,
                         new AuthChangeSnapshots(bases, () -> new AuthState(true, 7)),
                         () -> {},
-                        ArchiveSettings.DEFAULT.withLooks(Duration.ofMillis(1), Duration.ofDays(1)),
+                        ArchiveSettings.DEFAULT.withPolling(
+                                Duration.ofMillis(1), Duration.ofDays(1)),
                         progress,
                         InstantSource.system());
 
-        var threads = List.of(begin(inspection::run), begin(inspection::runForUsers));
+        var threads = List.of(begin(sampler::run), begin(sampler::runForUsers));
         try {
             taking.await();
             long before = progress.clusterRevision();

@@ -2,7 +2,7 @@ package dev.quorate.backup.archiver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.capture.KnownLeases;
+import dev.quorate.backup.capture.FakeLeaseClient;
 import dev.quorate.backup.log.segment.LeaseGrant;
 import dev.quorate.manager.etcd.Endpoint;
 
@@ -21,8 +21,8 @@ import java.util.OptionalLong;
 class LeaseTtlFetcherTest {
     private static final Instant NOON = Instant.parse("2026-01-02T12:00:00Z");
 
-    private final KnownLeases etcd = new KnownLeases();
-    private final LeaseTtlFetcher inquiry =
+    private final FakeLeaseClient etcd = new FakeLeaseClient();
+    private final LeaseTtlFetcher fetcher =
             new LeaseTtlFetcher(
                     etcd,
                     InstantSource.fixed(NOON),
@@ -31,7 +31,7 @@ class LeaseTtlFetcherTest {
 
     private void answer() {
         try {
-            inquiry.run(() -> new Endpoint("127.0.0.1", 2379));
+            fetcher.run(() -> new Endpoint("127.0.0.1", 2379));
         } catch (InterruptedException ended) {
             Thread.currentThread().interrupt();
         }
@@ -49,10 +49,10 @@ class LeaseTtlFetcherTest {
     }
 
     private List<LeaseGrant> next() throws InterruptedException {
-        var grants = inquiry.take(Duration.ofSeconds(1));
+        var grants = fetcher.take(Duration.ofSeconds(1));
         while (grants.isEmpty()) {
             Thread.onSpinWait();
-            grants = inquiry.take(Duration.ofSeconds(1));
+            grants = fetcher.take(Duration.ofSeconds(1));
         }
         return grants;
     }
@@ -80,10 +80,10 @@ class LeaseTtlFetcherTest {
     @Test
     void reportsLeaseOnceWhenInBothEventAndListing() throws Exception {
         etcd.grant(7, 60);
-        inquiry.saw(7);
+        fetcher.observe(7);
         assertThat(next()).containsExactly(granted(7, 60));
 
-        inquiry.saw(7);
+        fetcher.observe(7);
         etcd.grant(8, 90);
         assertThat(next()).containsExactly(granted(8, 90));
 
@@ -110,14 +110,14 @@ class LeaseTtlFetcherTest {
         assertThat(next()).containsExactly(granted(7, 60));
 
         etcd.grant(7, 90);
-        inquiry.saw(7);
+        fetcher.observe(7);
 
         assertThat(next()).containsExactly(granted(7, 90));
     }
 
     @Test
     void reportsLeaseThatExpiredBeforeQuery() throws Exception {
-        inquiry.saw(9);
+        fetcher.observe(9);
 
         assertThat(next()).containsExactly(gone(9));
     }

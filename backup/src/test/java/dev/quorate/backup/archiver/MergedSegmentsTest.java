@@ -42,8 +42,8 @@ class MergedSegmentsTest {
     private ArchiverProgress progress;
     private BackupStore store;
     private ChangeLog log;
-    private SegmentUploader publication;
-    private MergedSegmentCleaner tidying;
+    private SegmentUploader uploader;
+    private MergedSegmentCleaner cleaner;
     private ActiveSegment tail;
 
     @BeforeEach
@@ -54,9 +54,9 @@ class MergedSegmentsTest {
                         new StoreAddress.Directory(root.resolve("store")), StoreSettings.DEFAULT);
         log = ChangeLog.open(store, "test", KEY.verifyingKey());
         progress = new ArchiverProgress(spool);
-        publication = new SegmentUploader(spool, log, () -> {}, progress);
-        tidying = new MergedSegmentCleaner(log, () -> {}, root.resolve("spool"));
-        tail = ActiveSegment.open(spool.tail(), LogPosition.start(LINEAGE, 0));
+        uploader = new SegmentUploader(spool, log, () -> {}, progress);
+        cleaner = new MergedSegmentCleaner(log, () -> {}, root.resolve("spool"));
+        tail = ActiveSegment.open(spool.activeFile(), LogPosition.start(LINEAGE, 0));
     }
 
     @AfterEach
@@ -72,10 +72,8 @@ class MergedSegmentsTest {
     }
 
     private LocalSegment seal(ActiveSegment of) throws IOException {
-        return of.seal(
-                spool.of(LINEAGE),
-                new ActiveSegment.Surroundings(AuthState.UNKNOWN, List.of()),
-                KEY);
+        return of.finish(
+                spool.of(LINEAGE), new ActiveSegment.FooterData(AuthState.UNKNOWN, List.of()), KEY);
     }
 
     private LocalSegment spoolOne() throws IOException {
@@ -95,7 +93,7 @@ class MergedSegmentsTest {
 
     private void publishAll() throws InterruptedException {
         while (spool.size() > 0) {
-            assertThat(publication.next(Duration.ZERO)).isTrue();
+            assertThat(uploader.next(Duration.ZERO)).isTrue();
         }
     }
 
@@ -115,19 +113,19 @@ class MergedSegmentsTest {
     }
 
     private LogCatalog stored(String... ranges) throws IOException {
-        var catalogue = log.catalogue();
-        assertThat(catalogue.segments())
+        var catalog = log.catalog();
+        assertThat(catalog.segments())
                 .extracting(MergedSegmentsTest::range)
                 .containsExactlyInAnyOrder(ranges);
-        assertThat(catalogue.cutOff(_ -> ChainKey.NONE)).isEmpty();
-        return catalogue;
+        assertThat(catalog.runsMissingStart(_ -> ChainKey.NONE)).isEmpty();
+        return catalog;
     }
 
     @Test
     void deletesPartsThatWereRedundantInPreviousPass() throws Exception {
         spoolThreeAndMerge();
         publishAll();
-        tidying.tidy();
+        cleaner.cleanUp();
         spoolThreeAndMerge();
         spoolOne();
         publishAll();
@@ -138,9 +136,9 @@ class MergedSegmentsTest {
                 .extracting(MergedSegmentsTest::range)
                 .containsExactly("1-3", "4-6", "7-7");
 
-        tidying.tidy();
+        cleaner.cleanUp();
         stored("1-3", "4-4", "5-5", "6-6", "4-6", "7-7");
-        tidying.tidy();
+        cleaner.cleanUp();
         stored("1-3", "4-6", "7-7");
     }
 
@@ -150,14 +148,13 @@ class MergedSegmentsTest {
         publishAll();
         var merged =
                 root.resolve("store")
-                        .resolve(
-                                log.catalogue().replaced().keySet().iterator().next().key().text());
+                        .resolve(log.catalog().replaced().keySet().iterator().next().key().text());
         var bytes = Files.readAllBytes(merged);
         bytes[bytes.length / 4] ^= 1;
         Files.write(merged, bytes);
 
-        tidying.tidy();
-        tidying.tidy();
+        cleaner.cleanUp();
+        cleaner.cleanUp();
 
         stored("1-1", "2-2", "3-3", "1-3");
     }
@@ -166,7 +163,7 @@ class MergedSegmentsTest {
     @Test
     void refusesToMergeCorruptBuffer() throws Exception {
         var parts = List.of(spoolOne(), spoolOne(), spoolOne());
-        try (var file = new RandomAccessFile(spool.tail().toFile(), "rw")) {
+        try (var file = new RandomAccessFile(spool.activeFile().toFile(), "rw")) {
             file.seek(parts.size());
             file.write(~file.read());
         }
@@ -188,8 +185,8 @@ class MergedSegmentsTest {
             log.publish(seal(other));
         }
 
-        tidying.tidy();
-        tidying.tidy();
+        cleaner.cleanUp();
+        cleaner.cleanUp();
 
         var runs = stored("1-1", "2-2", "3-3", "1-3", "3-9").runs();
         assertThat(runs).hasSize(1);
@@ -216,12 +213,12 @@ class MergedSegmentsTest {
         spoolOne();
         publishAll();
 
-        var catalogue = log.catalogue();
-        var first = catalogue.segments().stream().filter(entry -> entry.last() == 1).toList();
-        var left = catalogue.without(first);
+        var catalog = log.catalog();
+        var first = catalog.segments().stream().filter(entry -> entry.last() == 1).toList();
+        var left = catalog.without(first);
 
         assertThat(left.runs()).hasSize(1);
-        assertThat(left.cutOff(_ -> ChainKey.NONE)).isEmpty();
+        assertThat(left.runsMissingStart(_ -> ChainKey.NONE)).isEmpty();
         assertThat(left.accountsFor(first.getFirst())).isTrue();
     }
 }

@@ -71,11 +71,11 @@ class SpoolRecoveryTest {
     }
 
     private LocalSegment spooled(LogPosition start, int revisions) throws IOException {
-        try (var tail = ActiveSegment.open(spool.tail(), start)) {
+        try (var tail = ActiveSegment.open(spool.activeFile(), start)) {
             write(tail, revisions);
-            return tail.seal(
+            return tail.finish(
                     spool.of(LINEAGE),
-                    new ActiveSegment.Surroundings(AuthState.UNKNOWN, List.of()),
+                    new ActiveSegment.FooterData(AuthState.UNKNOWN, List.of()),
                     KEY);
         }
     }
@@ -89,9 +89,9 @@ class SpoolRecoveryTest {
     }
 
     private void publishAll() throws InterruptedException {
-        var publication = new SegmentUploader(spool, log, () -> {}, new ArchiverProgress(spool));
+        var uploader = new SegmentUploader(spool, log, () -> {}, new ArchiverProgress(spool));
         while (spool.size() > 0) {
-            assertThat(publication.next(Duration.ZERO)).isTrue();
+            assertThat(uploader.next(Duration.ZERO)).isTrue();
         }
     }
 
@@ -135,7 +135,7 @@ class SpoolRecoveryTest {
     }
 
     private List<Long> stored() throws IOException {
-        return log.catalogue().segments().stream().map(Entry::first).toList();
+        return log.catalog().segments().stream().map(Entry::first).toList();
     }
 
     @Test
@@ -211,20 +211,20 @@ class SpoolRecoveryTest {
     void refetchesChangesCorruptedBeforeFinalization() throws Exception {
         var good = spooled(LogPosition.start(LINEAGE, 0), 100);
         LocalSegment changed;
-        try (var tail = ActiveSegment.open(spool.tail(), good.end())) {
+        try (var tail = ActiveSegment.open(spool.activeFile(), good.end())) {
             write(tail, 3);
             tail.begin(104);
             tail.event(false, new byte[1]);
             // Force the buffered changes into the file.
             tail.abandon();
-            try (var file = new RandomAccessFile(spool.tail().toFile(), "rw")) {
+            try (var file = new RandomAccessFile(spool.activeFile().toFile(), "rw")) {
                 file.seek(1 + Long.BYTES + 1 + Integer.BYTES);
                 file.write(99);
             }
             changed =
-                    tail.seal(
+                    tail.finish(
                             spool.of(LINEAGE),
-                            new ActiveSegment.Surroundings(AuthState.UNKNOWN, List.of()),
+                            new ActiveSegment.FooterData(AuthState.UNKNOWN, List.of()),
                             KEY);
         }
 
@@ -310,8 +310,8 @@ class SpoolRecoveryTest {
         resume("another");
 
         assertThat(stored()).containsExactly(31L);
-        assertThat(log.catalogue().cutOff(_ -> ChainKey.NONE)).isEmpty();
-        assertThat(log.catalogue().gaps())
+        assertThat(log.catalog().runsMissingStart(_ -> ChainKey.NONE)).isEmpty();
+        assertThat(log.catalog().gaps())
                 .singleElement()
                 .satisfies(gap -> {
                     assertThat(gap.first()).isEqualTo(30);
@@ -334,8 +334,8 @@ class SpoolRecoveryTest {
         resume("another");
 
         assertThat(stored()).containsExactly(61L);
-        assertThat(log.catalogue().gaps()).isEmpty();
-        assertThat(log.catalogue().cutOff(_ -> ChainKey.NONE)).hasSize(1);
+        assertThat(log.catalog().gaps()).isEmpty();
+        assertThat(log.catalog().runsMissingStart(_ -> ChainKey.NONE)).hasSize(1);
     }
 
     @Test
@@ -365,7 +365,7 @@ class SpoolRecoveryTest {
         resume("another", 90);
 
         assertThat(stored()).containsExactly(31L);
-        assertThat(log.catalogue().gaps().getLast())
+        assertThat(log.catalog().gaps().getLast())
                 .satisfies(gap -> {
                     assertThat(gap.first()).isEqualTo(50);
                     assertThat(gap.last()).isEqualTo(89);
@@ -379,14 +379,14 @@ class SpoolRecoveryTest {
         spool.add(first);
         publishAll();
         spooled(first.end(), 19);
-        log.delete(log.catalogue().segments().getFirst());
+        log.delete(log.catalog().segments().getFirst());
         store.close();
         open("store");
 
         resume("store");
 
         assertThat(stored()).containsExactly(31L);
-        assertThat(log.catalogue().gaps()).isEmpty();
-        assertThat(log.catalogue().cutOff(_ -> ChainKey.NONE)).hasSize(1);
+        assertThat(log.catalog().gaps()).isEmpty();
+        assertThat(log.catalog().runsMissingStart(_ -> ChainKey.NONE)).hasSize(1);
     }
 }

@@ -2,7 +2,7 @@ package dev.quorate.backup.capture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.capture.DataLossHeuristics.Figures;
+import dev.quorate.backup.capture.DataLossHeuristics.SnapshotStats;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
@@ -34,10 +34,10 @@ public class DataLossHeuristicsTest {
     }
 
     private Backup take(Duration at, long revision, long keys, long archived) {
-        var figures = new Figures(START.plus(at), revision, keys);
-        var nobody = new ClusterView(figures.takenAt(), Optional.empty(), List.of());
+        var figures = new SnapshotStats(START.plus(at), revision, keys);
+        var noMembers = new ClusterView(figures.takenAt(), Optional.empty(), List.of());
         var suspicions =
-                DataLossHeuristics.of(figures, taken, archived, KEY.verifyingKey(), nobody);
+                DataLossHeuristics.of(figures, taken, archived, KEY.verifyingKey(), noMembers);
         var backup =
                 new Backup(
                         manifest(figures, suspicions),
@@ -48,7 +48,7 @@ public class DataLossHeuristicsTest {
         return backup;
     }
 
-    public static Manifest manifest(Figures figures, List<String> suspicions) {
+    public static Manifest manifest(SnapshotStats figures, List<String> suspicions) {
         var digest = new ContentDigest("0".repeat(64), 100);
         return new Manifest(
                 "dev",
@@ -113,11 +113,11 @@ public class DataLossHeuristicsTest {
 
     private static List<String> alarmed(String alarm) {
         return DataLossHeuristics.of(
-                new Figures(START, 1_000, 100),
+                new SnapshotStats(START, 1_000, 100),
                 List.of(),
                 0,
                 KEY.verifyingKey(),
-                ServingMembers.telling(alarm));
+                HealthyClusterView.withErrors(alarm));
     }
 
     /// etcd 3.5 raises the alarm without a member ID.

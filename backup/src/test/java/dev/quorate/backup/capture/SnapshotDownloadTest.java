@@ -52,7 +52,7 @@ class SnapshotDownloadTest {
         damaged.addAll(whereDamaged);
         return download.to(
                 file,
-                SourceSelector.order(ServingMembers.telling(), "c"),
+                SourceSelector.order(HealthyClusterView.withErrors(), "c"),
                 snapshot -> {
                     download.verify(snapshot);
                     return snapshot;
@@ -117,7 +117,7 @@ class SnapshotDownloadTest {
                 .singleElement()
                 .asString()
                 .contains("c-2", "is corrupt", "quorate member replace c-2 -c c");
-        assertThat(download.damaged().orElseThrow().remedy())
+        assertThat(download.corruptSource().orElseThrow().remedy())
                 .contains("quorate member replace c-2 -c c");
         assertThat(downloaded.members())
                 .extracting(seen -> seen.member().label())

@@ -75,12 +75,12 @@ class SnapshotHashCheckTest {
         return new MemberHash(id(member), data.revision(), data.compactRevision(), hash);
     }
 
-    private Optional<Sampled> proof(List<Endpoint> members, Set<Endpoint> answering)
+    private Optional<Sampled> evidence(List<Endpoint> members, Set<Endpoint> answering)
             throws Exception {
         try (var snapshot = SnapshotFile.open(file)) {
             return new SnapshotHashCheck(members(answering), InstantSource.system())
                     .compare(snapshot, data.revision(), id(SOURCE), members)
-                    .proof();
+                    .evidence();
         }
     }
 
@@ -88,12 +88,12 @@ class SnapshotHashCheckTest {
     void sourceMemberCannotConfirmItsOwnSnapshot() throws Exception {
         var both = List.of(SOURCE, OTHER);
 
-        assertThat(proof(both, Set.of(SOURCE))).isEmpty();
-        assertThat(proof(both, Set.of(OTHER))).isPresent();
-        assertThat(proof(both, Set.of(SOURCE, OTHER)))
+        assertThat(evidence(both, Set.of(SOURCE))).isEmpty();
+        assertThat(evidence(both, Set.of(OTHER))).isPresent();
+        assertThat(evidence(both, Set.of(SOURCE, OTHER)))
                 .get()
                 .extracting(Sampled::members)
                 .isEqualTo(List.of(id(SOURCE), id(OTHER)));
-        assertThat(proof(List.of(SOURCE), Set.of(SOURCE))).isPresent();
+        assertThat(evidence(List.of(SOURCE), Set.of(SOURCE))).isPresent();
     }
 }

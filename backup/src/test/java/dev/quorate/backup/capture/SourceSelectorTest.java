@@ -15,7 +15,7 @@ import java.util.List;
 
 class SourceSelectorTest {
     private static List<String> order(String... errors) {
-        return SourceSelector.order(ServingMembers.telling(errors), "c").stream()
+        return SourceSelector.order(HealthyClusterView.withErrors(errors), "c").stream()
                 .map(seen -> seen.member().label())
                 .toList();
     }
@@ -35,7 +35,7 @@ class SourceSelectorTest {
     @ParameterizedTest
     @CsvSource({"1, NO_QUORUM", "0, CLUSTER_UNREACHABLE"})
     void refusesWithoutQuorum(int answering, ErrorCode code) {
-        var all = ServingMembers.telling();
+        var all = HealthyClusterView.withErrors();
         var view = new ClusterView(all.at(), all.membership(), all.hosts().subList(0, answering));
 
         assertThatExceptionOfType(OperatorException.class)

@@ -30,7 +30,7 @@ import java.util.Optional;
 
 /// Tests how a manifest determines whether a backup is selectable, only listed, or unreadable.
 class CatalogTest {
-    private static final Optional<VerifyingKey> NOBODY = Optional.empty();
+    private static final Optional<VerifyingKey> NO_KEY = Optional.empty();
 
     @TempDir private Path root;
     private StoredCluster stored;
@@ -50,10 +50,10 @@ class CatalogTest {
         var manifest = stored.snapshot(NOON);
         Files.delete(stored.file(manifest, "manifest.json"));
 
-        var catalogue = stored.catalogue();
+        var catalog = stored.catalog();
 
-        assertThat(catalogue.backups()).isEmpty();
-        assertThat(catalogue.orphans()).hasSize(1);
+        assertThat(catalog.backups()).isEmpty();
+        assertThat(catalog.orphans()).hasSize(1);
     }
 
     @Test
@@ -65,10 +65,10 @@ class CatalogTest {
         Files.createDirectory(moved);
         Files.copy(stored.file(manifest, "manifest.json"), moved.resolve("manifest.json"));
 
-        var catalogue = stored.catalogue();
+        var catalog = stored.catalog();
 
-        assertThat(catalogue.backups()).hasSize(1);
-        assertThat(catalogue.unreadable())
+        assertThat(catalog.backups()).hasSize(1);
+        assertThat(catalog.unreadable())
                 .singleElement()
                 .extracting(Catalog.Unreadable::reason)
                 .asString()
@@ -84,11 +84,11 @@ class CatalogTest {
         Files.writeString(
                 file, text.replace("\"toolVersion\":\"0.1.0\"", "\"toolVersion\":\"0.1.1\""));
 
-        var listed = stored.catalogue().backups().getFirst();
+        var listed = stored.catalog().backups().getFirst();
 
-        assertThat(listed.signing()).isInstanceOf(SignatureStatus.Forged.class);
-        assertThat(listed.choosable(stored.key.verifyingKey())).isFalse();
-        assertThat(stored.catalogue().latest(stored.key.verifyingKey())).isEmpty();
+        assertThat(listed.signatureStatus()).isInstanceOf(SignatureStatus.Invalid.class);
+        assertThat(listed.selectable(stored.key.verifyingKey())).isFalse();
+        assertThat(stored.catalog().latest(stored.key.verifyingKey())).isEmpty();
     }
 
     @Test
@@ -99,10 +99,10 @@ class CatalogTest {
         Files.delete(file);
         Files.writeString(file, text.replaceFirst("\"signature\":\"[^\"]*\",", ""));
 
-        var listed = stored.catalogue().backups().getFirst();
+        var listed = stored.catalog().backups().getFirst();
 
-        assertThat(listed.signing()).isEqualTo(new SignatureStatus.Unsigned());
-        assertThat(listed.choosable(stored.key.verifyingKey())).isFalse();
+        assertThat(listed.signatureStatus()).isEqualTo(new SignatureStatus.Unsigned());
+        assertThat(listed.selectable(stored.key.verifyingKey())).isFalse();
     }
 
     @Test
@@ -114,16 +114,16 @@ class CatalogTest {
                 NOON.plusSeconds(3600),
                 SigningKey.create());
 
-        var catalogue = stored.catalogue();
+        var catalog = stored.catalog();
 
-        assertThat(catalogue.backups()).hasSize(2);
+        assertThat(catalog.backups()).hasSize(2);
         for (var newest :
                 List.of(
-                        catalogue.latest(stored.key.verifyingKey()),
-                        catalogue.newest(stored.key.verifyingKey()))) {
+                        catalog.latest(stored.key.verifyingKey()),
+                        catalog.newest(stored.key.verifyingKey()))) {
             assertThat(newest).get().extracting(Backup::manifest).isEqualTo(own);
         }
-        var others = catalogue.without(catalogue.backups().getFirst());
+        var others = catalog.without(catalog.backups().getFirst());
         assertThat(others.newest(stored.key.verifyingKey())).isPresent();
     }
 
@@ -150,10 +150,10 @@ class CatalogTest {
         Files.delete(file);
         Files.writeString(file, content);
 
-        var catalogue = stored.catalogue();
+        var catalog = stored.catalog();
 
-        assertThat(catalogue.backups()).extracting(Backup::manifest).containsExactly(good);
-        assertThat(catalogue.unreadable()).hasSize(1);
+        assertThat(catalog.backups()).extracting(Backup::manifest).containsExactly(good);
+        assertThat(catalog.unreadable()).hasSize(1);
     }
 
     /// Such a manifest is not corrupt; a newer Quorate version can read it.
@@ -163,7 +163,7 @@ class CatalogTest {
         Files.delete(file);
         Files.writeString(file, "{\"format\":2}");
 
-        assertThat(stored.catalogue().unreadable())
+        assertThat(stored.catalog().unreadable())
                 .singleElement()
                 .extracting(Catalog.Unreadable::reason)
                 .isEqualTo(
@@ -175,13 +175,13 @@ class CatalogTest {
     void findsBackupByUniqueIdPrefix() throws Exception {
         var first = stored.snapshot(NOON);
         var second = stored.snapshot(NOON.plusSeconds(60));
-        var catalogue = stored.catalogue();
+        var catalog = stored.catalog();
 
-        assertThat(catalogue.find("20260102T1200", NOBODY).manifest()).isEqualTo(first);
-        assertThat(catalogue.find(second.id().toString(), NOBODY).manifest()).isEqualTo(second);
-        assertThatThrownBy(() -> catalogue.find("2026", NOBODY)).hasMessageContaining("2 backups");
-        assertThatThrownBy(() -> catalogue.find("", NOBODY)).isInstanceOf(OperatorException.class);
-        assertThatThrownBy(() -> catalogue.find("../x", NOBODY)).hasMessageContaining("not found");
+        assertThat(catalog.find("20260102T1200", NO_KEY).manifest()).isEqualTo(first);
+        assertThat(catalog.find(second.id().toString(), NO_KEY).manifest()).isEqualTo(second);
+        assertThatThrownBy(() -> catalog.find("2026", NO_KEY)).hasMessageContaining("2 backups");
+        assertThatThrownBy(() -> catalog.find("", NO_KEY)).isInstanceOf(OperatorException.class);
+        assertThatThrownBy(() -> catalog.find("../x", NO_KEY)).hasMessageContaining("not found");
     }
 
     @Test

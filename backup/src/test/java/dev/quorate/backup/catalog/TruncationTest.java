@@ -65,7 +65,7 @@ class TruncationTest {
         var file = GoldenBackup.unpack("3.6.16-compacted", root);
         snapshot = Files.readAllBytes(file);
         return backups.publish(
-                file, GoldenBackup.draft(file, NOON, recipients), key, GoldenBackup.around());
+                file, GoldenBackup.draft(file, NOON, recipients), key, GoldenBackup.context());
     }
 
     private Path data(Manifest manifest, String name) {
@@ -92,7 +92,7 @@ class TruncationTest {
                 assertThat(backups.inspect(manifest, level, scratch, TransferListener.none()))
                         .as("%s, cut at byte %d", level, length)
                         .get()
-                        .extracting(Damage::problem)
+                        .extracting(Corruption::problem)
                         .asString()
                         .startsWith("data is truncated: %d of ".formatted(length));
             }
@@ -120,11 +120,11 @@ class TruncationTest {
                 var level =
                         identities.any() ? VerificationLevel.STRUCTURE : VerificationLevel.CHECKSUM;
                 assertThat(
-                                backups.openedBy(identities)
+                                backups.withIdentities(identities)
                                         .inspect(manifest, level, scratch, TransferListener.none()))
                         .as("%s, cut at byte %d", level, length)
                         .get()
-                        .extracting(Damage::problem)
+                        .extracting(Corruption::problem)
                         .asString()
                         .startsWith("data is truncated: ");
             }
@@ -153,7 +153,7 @@ class TruncationTest {
                                     TransferListener.none()))
                     .as("cut at byte %d", length)
                     .get()
-                    .extracting(Damage::problem)
+                    .extracting(Corruption::problem)
                     .asString()
                     .startsWith(allPages ? "TRAILER_MISSING" : "TRUNCATED");
             borders++;
@@ -181,7 +181,7 @@ class TruncationTest {
                 of.hashKv(),
                 raw,
                 stored,
-                of.seal(),
+                of.encryption(),
                 of.auth(),
                 of.toolVersion(),
                 of.takenAt(),

@@ -16,8 +16,8 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.log.segment.StoredCluster;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.FaultyObjectStore;
 import dev.quorate.backup.repository.GoldenBackup;
-import dev.quorate.backup.repository.OneObjectOtherwise;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.certs.SigningKey;
 
@@ -39,7 +39,7 @@ import java.util.Optional;
 /// Simulates an attacker who can write to the store but does not have the cluster's key, and who
 /// tampers with cluster and lineage manifests, holds and verification records.
 class PlantedRecordsTest {
-    private static final SigningKey STRANGER = SigningKey.create();
+    private static final SigningKey UNTRUSTED_KEY = SigningKey.create();
 
     @TempDir private Path root;
     private StoredCluster stored;
@@ -63,23 +63,29 @@ class PlantedRecordsTest {
     @Test
     void untrustedClusterManifestDoesNotBlockOwnRepository() throws Exception {
         var file = root.resolve("store/prod/cluster.json");
-        var ours = GoldenBackup.card("uid-1");
+        var ours = GoldenBackup.clusterManifest("uid-1");
         assertThat(stored.backups.claim(ours, stored.key)).isEmpty();
         assertThat(stored.verify().ok()).isTrue();
 
         for (var planted :
                 List.of(
-                        SignedJson.write(GoldenBackup.card("uid-2").fields(), STRANGER),
-                        SignedJson.write(ours.fields(), STRANGER),
-                        CanonicalJson.bytes(GoldenBackup.card("uid-2").fields()),
+                        SignedJson.write(
+                                GoldenBackup.clusterManifest("uid-2").fields(), UNTRUSTED_KEY),
+                        SignedJson.write(ours.fields(), UNTRUSTED_KEY),
+                        CanonicalJson.bytes(GoldenBackup.clusterManifest("uid-2").fields()),
                         new byte[3 << 20],
                         new byte[0])) {
             replace(file, planted);
 
-            stored.expectNamed("prod/cluster.json");
-            assertThat(stored.backups.refuseOthers("uid-1", stored.key.verifyingKey())).isPresent();
+            stored.expectProblem("prod/cluster.json");
+            assertThat(stored.backups.requireOwner("uid-1", stored.key.verifyingKey())).isPresent();
             assertThat(stored.backups.claim(ours, stored.key)).isPresent();
-            assertThat(stored.backups.card().orElseThrow().signing().by(stored.key.verifyingKey()))
+            assertThat(
+                            stored.backups
+                                    .clusterManifest()
+                                    .orElseThrow()
+                                    .signatureStatus()
+                                    .isSignedBy(stored.key.verifyingKey()))
                     .isTrue();
             assertThat(stored.verify().ok()).isTrue();
         }
@@ -87,9 +93,10 @@ class PlantedRecordsTest {
 
     @Test
     void untrustedClusterManifestBlocksRepositoryWithoutOwnBackups() throws Exception {
-        stored.backups.claim(GoldenBackup.card("uid-1"), stored.key);
+        stored.backups.claim(GoldenBackup.clusterManifest("uid-1"), stored.key);
 
-        assertThatThrownBy(() -> stored.backups.claim(GoldenBackup.card("uid-2"), STRANGER))
+        assertThatThrownBy(() ->
+                        stored.backups.claim(GoldenBackup.clusterManifest("uid-2"), UNTRUSTED_KEY))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
                         refused -> {
@@ -101,7 +108,8 @@ class PlantedRecordsTest {
         assertThat(stored.backups.namedSigner()).contains(stored.key.verifyingKey());
         replace(root.resolve("store/prod/cluster.json"), new byte[0]);
         assertThat(stored.backups.namedSigner()).isEmpty();
-        assertThatThrownBy(() -> stored.backups.claim(GoldenBackup.card("uid-2"), STRANGER))
+        assertThatThrownBy(() ->
+                        stored.backups.claim(GoldenBackup.clusterManifest("uid-2"), UNTRUSTED_KEY))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
                         refused ->
@@ -113,16 +121,18 @@ class PlantedRecordsTest {
     /// objects.
     @Test
     void backupsDetermineOwnerWhenClusterManifestIsMissing() throws Exception {
-        assertThatThrownBy(() -> stored.backups.claim(GoldenBackup.card("uid-2"), STRANGER))
+        assertThatThrownBy(() ->
+                        stored.backups.claim(GoldenBackup.clusterManifest("uid-2"), UNTRUSTED_KEY))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
                         refused ->
                                 assertThat(refused.code())
                                         .isEqualTo(ErrorCode.STORE_OF_ANOTHER_CLUSTER));
-        assertThat(stored.backups.card()).isEmpty();
+        assertThat(stored.backups.clusterManifest()).isEmpty();
 
-        assertThat(stored.backups.claim(GoldenBackup.card("uid-1"), stored.key)).isEmpty();
-        assertThat(stored.backups.card()).isPresent();
+        assertThat(stored.backups.claim(GoldenBackup.clusterManifest("uid-1"), stored.key))
+                .isEmpty();
+        assertThat(stored.backups.clusterManifest()).isPresent();
     }
 
     @Test
@@ -131,9 +141,9 @@ class PlantedRecordsTest {
         assertThat(stored.verify().ok()).isTrue();
         expectHeld(stored.store, true);
 
-        stored.backups.hold(good, "planted", STRANGER);
+        stored.backups.hold(good, "planted", UNTRUSTED_KEY);
 
-        stored.expectNamed("hold.json: the hold is signed by another key");
+        stored.expectProblem("hold.json: the hold is signed by another key");
         expectHeld(stored.store, false);
         assertThat(stored.backups.release(good)).isTrue();
         assertThat(stored.verify().ok()).isTrue();
@@ -160,17 +170,17 @@ class PlantedRecordsTest {
                         others)) {
             replace(file, damaged);
 
-            stored.expectNamed("hold.json");
+            stored.expectProblem("hold.json");
             expectHeld(stored.store, true);
         }
         replace(file, bytes);
-        expectHeld(OneObjectOtherwise.lost(stored.store, "hold.json", 0), true);
+        expectHeld(FaultyObjectStore.unreadable(stored.store, "hold.json", 0), true);
     }
 
     /// Checks both the catalog and the direct check that precedes a deletion.
     private void expectHeld(BackupStore store, boolean held) throws IOException {
         var backups = BackupRepository.open(store, GoldenBackup.CLUSTER);
-        assertThat(backups.catalogue().backups())
+        assertThat(backups.catalog().backups())
                 .filteredOn(backup -> backup.manifest().equals(good))
                 .extracting(Backup::held)
                 .containsExactly(held);
@@ -187,9 +197,9 @@ class PlantedRecordsTest {
                         planted.clusterId(),
                         Optional.of(new LineageOrigin("prod", StoredCluster.LINEAGE, 5)),
                         NOON),
-                STRANGER);
+                UNTRUSTED_KEY);
 
-        stored.expectNamed(
+        stored.expectProblem(
                 "%s.json: the lineage manifest is signed by another key".formatted(planted));
         assertThat(
                         stored.backups
@@ -200,25 +210,25 @@ class PlantedRecordsTest {
 
     @Test
     void plantedVerificationRecordNeitherHidesCorruptionNorRaisesLevel() throws Exception {
-        stored.backups.record(proof(VerificationLevel.DAMAGED, 10), stored.key);
-        stored.backups.record(proof(VerificationLevel.STRUCTURE, 20), STRANGER);
-        stored.backups.record(proof(VerificationLevel.RESTORED, 30), STRANGER);
+        stored.backups.record(verification(VerificationLevel.CORRUPT, 10), stored.key);
+        stored.backups.record(verification(VerificationLevel.STRUCTURE, 20), UNTRUSTED_KEY);
+        stored.backups.record(verification(VerificationLevel.RESTORED, 30), UNTRUSTED_KEY);
 
-        assertThat(level(newest)).isEqualTo(VerificationLevel.DAMAGED);
-        assertThat(stored.chosen()).contains(good.id());
+        assertThat(level(newest)).isEqualTo(VerificationLevel.CORRUPT);
+        assertThat(stored.selected()).contains(good.id());
     }
 
     @Test
     void reportsPlantedVerificationRecordOlderThanTrustedOne() throws Exception {
-        stored.backups.record(proof(VerificationLevel.STRUCTURE, -3600), STRANGER);
+        stored.backups.record(verification(VerificationLevel.STRUCTURE, -3600), UNTRUSTED_KEY);
 
-        stored.expectNamed(".json: the record is signed by another key");
+        stored.expectProblem(".json: the record is signed by another key");
 
         assertThat(stored.verify(stored.find(newest)).problems())
                 .singleElement()
                 .satisfies(problem -> assertThat(problem.object()).contains("/verifications/"));
         assertThat(stored.verify(stored.find(good)).ok()).isTrue();
-        assertThat(stored.chosen()).contains(newest.id());
+        assertThat(stored.selected()).contains(newest.id());
     }
 
     @Test
@@ -228,11 +238,12 @@ class PlantedRecordsTest {
                         .resolve(StoredCluster.LINEAGE.text())
                         .resolve("drills/20260102T130000.000Z.json");
 
-        replace(file, SignedJson.write(Map.of("format", 1), STRANGER));
-        stored.expectNamed("drills/20260102T130000.000Z.json: the record is signed by another key");
+        replace(file, SignedJson.write(Map.of("format", 1), UNTRUSTED_KEY));
+        stored.expectProblem(
+                "drills/20260102T130000.000Z.json: the record is signed by another key");
 
         replace(file, new byte[] {1});
-        stored.expectNamed("drills/20260102T130000.000Z.json: cannot be read");
+        stored.expectProblem("drills/20260102T130000.000Z.json: cannot be read");
 
         replace(file, SignedJson.write(Map.of("format", 2), stored.key));
         assertThat(stored.verify().problems()).as("a record in a newer format").isEmpty();
@@ -240,21 +251,23 @@ class PlantedRecordsTest {
 
     @Test
     void ignoresVerificationRecordStoredUnderWrongName() throws Exception {
-        stored.backups.record(proof(VerificationLevel.HASHKV, 10), stored.key);
+        stored.backups.record(verification(VerificationLevel.HASHKV, 10), stored.key);
         assertThat(level(newest)).isEqualTo(VerificationLevel.HASHKV);
         var own =
                 root.resolve("store/prod/verifications")
                         .resolve(StoredCluster.LINEAGE.text())
                         .resolve(newest.id().folder());
-        Path proof;
+        Path verification;
         try (var files = Files.list(own)) {
-            proof =
+            verification =
                     files.filter(file -> file.getFileName().toString().startsWith("hashkv-"))
                             .findFirst()
                             .orElseThrow();
         }
-        copy(proof, own.resolveSibling(good.id().folder()).resolve(proof.getFileName()));
-        copy(proof, own.resolve("restored-20260102T130000.000Z.json"));
+        copy(
+                verification,
+                own.resolveSibling(good.id().folder()).resolve(verification.getFileName()));
+        copy(verification, own.resolve("restored-20260102T130000.000Z.json"));
 
         assertThat(level(good)).isEqualTo(VerificationLevel.STRUCTURE);
         assertThat(level(newest)).isEqualTo(VerificationLevel.HASHKV);
@@ -264,7 +277,7 @@ class PlantedRecordsTest {
                         assertThat(problem.problem()).contains("stored under the wrong name"));
     }
 
-    private VerificationRecord proof(VerificationLevel level, long seconds) {
+    private VerificationRecord verification(VerificationLevel level, long seconds) {
         return new VerificationRecord(
                 newest.id(),
                 newest.lineage(),

@@ -11,8 +11,8 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.GoldenBackup;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ForwardingStore;
 import dev.quorate.backup.store.ObjectKey;
-import dev.quorate.backup.store.StoreAround;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -33,32 +33,32 @@ import java.util.List;
 
 /// Tests uploads to a store that returns different bytes than it received.
 class ReadBackCheckTest {
-    private static final AgeRecipients SEALED =
+    private static final AgeRecipients ENCRYPTED =
             new AgeRecipients(
                     List.of("age1zvkyg2lqzraa2lnjvqej32nkuu0ues2s82hzrye869xeexvn73equnujwj"));
 
     @TempDir private Path directory;
 
     private final SigningKey key = SigningKey.create();
-    private BackupStore sound;
+    private BackupStore delegate;
     private Path file;
     private Instant takenAt = NOON;
 
     @BeforeEach
     void open() throws IOException {
         Files.createDirectory(directory.resolve("store"));
-        sound = Stores.open(new StoreAddress.Directory(directory.resolve("store")));
+        delegate = Stores.open(new StoreAddress.Directory(directory.resolve("store")));
         file = GoldenBackup.unpack("3.6.16-history", directory);
     }
 
     @AfterEach
     void close() {
-        sound.close();
+        delegate.close();
     }
 
     @Test
     void rejectsFlippedBit() {
-        for (var recipients : List.of(AgeRecipients.NONE, SEALED)) {
+        for (var recipients : List.of(AgeRecipients.NONE, ENCRYPTED)) {
             for (int place = 0; place < 32; place++) {
                 int at = place;
                 assertRefused(
@@ -73,7 +73,7 @@ class ReadBackCheckTest {
 
     @Test
     void rejectsWrongLength() {
-        for (var recipients : List.of(AgeRecipients.NONE, SEALED)) {
+        for (var recipients : List.of(AgeRecipients.NONE, ENCRYPTED)) {
             assertRefused(recipients, given -> Arrays.copyOf(given, given.length - 1));
             assertRefused(recipients, given -> Arrays.copyOf(given, given.length + 1));
             assertRefused(recipients, _ -> new byte[0]);
@@ -82,7 +82,7 @@ class ReadBackCheckTest {
 
     @Test
     void rejectsMissingObject() {
-        for (var recipients : List.of(AgeRecipients.NONE, SEALED)) {
+        for (var recipients : List.of(AgeRecipients.NONE, ENCRYPTED)) {
             assertRefused(
                     recipients,
                     _ -> {
@@ -92,7 +92,7 @@ class ReadBackCheckTest {
     }
 
     private void assertRefused(AgeRecipients recipients, Answer answer) {
-        var store = new Altering(sound, answer);
+        var store = new Altering(delegate, answer);
         var backups = BackupRepository.open(store, CLUSTER);
         takenAt = takenAt.plusSeconds(1);
 
@@ -101,7 +101,7 @@ class ReadBackCheckTest {
                                 file,
                                 GoldenBackup.draft(file, takenAt, recipients),
                                 key,
-                                GoldenBackup.around()))
+                                GoldenBackup.context()))
                 .hasMessageContaining("failed the read-back check");
         assertThat(store.asked).isTrue();
     }
@@ -110,12 +110,12 @@ class ReadBackCheckTest {
         byte[] of(byte[] stored) throws IOException;
     }
 
-    private static final class Altering extends StoreAround {
+    private static final class Altering extends ForwardingStore {
         private final Answer answer;
         private boolean asked;
 
-        Altering(BackupStore sound, Answer answer) {
-            super(sound);
+        Altering(BackupStore delegate, Answer answer) {
+            super(delegate);
             this.answer = answer;
         }
 

@@ -36,7 +36,7 @@ class ScratchDirectoryTest {
 
     @Test
     void deletesOnlyFilesOfExitedProcesses() throws Exception {
-        var own = Files.createFile(ScratchDirectory.at(directory).file());
+        var own = Files.createFile(ScratchDirectory.at(directory).newFile());
         var self = ProcessHandle.current().pid();
         // A change of the wall clock must not make this process look like another one.
         var ofOwnStart = made(self, ProcessStart.of(self).orElseThrow().ticks(), HERE, 1);
@@ -73,7 +73,7 @@ class ScratchDirectoryTest {
 
     @Test
     void reportsInsufficientSpaceInAdvance() {
-        assertThatThrownBy(() -> ScratchDirectory.at(directory).require(Long.MAX_VALUE))
+        assertThatThrownBy(() -> ScratchDirectory.at(directory).requireSpace(Long.MAX_VALUE))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
                         refused -> {

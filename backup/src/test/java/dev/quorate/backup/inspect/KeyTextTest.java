@@ -73,6 +73,6 @@ class KeyTextTest {
         assertThat(ShellText.quoted("/registry/pods/")).isEqualTo("/registry/pods/");
         assertThat(ShellText.quoted("a b'c\\x00")).isEqualTo("'a b'\\''c\\x00'");
         assertThat(ShellText.quoted("")).isEqualTo("''");
-        assertThat(ShellText.behind(List.of("--store", "a b"))).isEqualTo(" --store 'a b'");
+        assertThat(ShellText.arguments(List.of("--store", "a b"))).isEqualTo(" --store 'a b'");
     }
 }

@@ -17,9 +17,9 @@ class MassDeletionDetectorTest {
     }
 
     private static KeyEvent change(long revision, double second, String key, boolean timed) {
-        var at = Kept.NOON.plusMillis((long) (second * 1000));
+        var at = TestArchive.NOON.plusMillis((long) (second * 1000));
         return new KeyEvent(
-                Kept.LINEAGE,
+                TestArchive.LINEAGE,
                 revision,
                 0,
                 KeyEvent.Kind.DELETED,
@@ -76,7 +76,7 @@ class MassDeletionDetectorTest {
                 .last()
                 .extracting(MassDeletion::deletions)
                 .isEqualTo(2L);
-        assertThat(bursts.leftOut()).isEqualTo(3);
+        assertThat(bursts.omitted()).isEqualTo(3);
     }
 
     @Test

@@ -1,7 +1,7 @@
 package dev.quorate.backup.inspect;
 
-import static dev.quorate.backup.inspect.Kept.LINEAGE;
-import static dev.quorate.backup.inspect.Kept.snapshot;
+import static dev.quorate.backup.inspect.TestArchive.LINEAGE;
+import static dev.quorate.backup.inspect.TestArchive.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,8 +9,8 @@ import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
-import dev.quorate.backup.inspect.Kept.Op;
-import dev.quorate.backup.inspect.Timeline.Made;
+import dev.quorate.backup.inspect.TestArchive.Op;
+import dev.quorate.backup.inspect.Timeline.TimeBounds;
 import dev.quorate.backup.log.segment.LogPosition;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -25,22 +25,22 @@ import java.util.Optional;
 
 class TimelineTest {
     @TempDir private Path root;
-    private Kept kept;
+    private TestArchive archive;
 
     @BeforeEach
     void open() throws Exception {
-        kept = new Kept(root);
+        archive = new TestArchive(root);
     }
 
     private void log(LineageId lineage, long first, long last) throws Exception {
-        kept.segment(
+        archive.segment(
                 LogPosition.start(lineage, first - 1),
                 Collections.nCopies((int) (last - first + 1), List.of(Op.put("k", "v"))));
     }
 
     private static List<String> lines(Timeline timeline) {
-        return timeline.chapters().stream()
-                .flatMap(chapter -> chapter.stretches().stream())
+        return timeline.lineageHistories().stream()
+                .flatMap(chapter -> chapter.ranges().stream())
                 .map(stretch ->
                         "%s %d..%d"
                                 .formatted(
@@ -57,7 +57,7 @@ class TimelineTest {
 
         assertThat(
                         lines(
-                                kept.timeline(
+                                archive.timeline(
                                         List.of(),
                                         snapshot(LINEAGE, 30, 10),
                                         snapshot(LINEAGE, 55, 50),
@@ -75,19 +75,19 @@ class TimelineTest {
 
     @Test
     void changesAfterGapInheritItsLowerTimeBound() throws Exception {
-        var stretches =
-                kept.timeline(List.of(), snapshot(LINEAGE, 30, 10))
-                        .chapters()
+        var ranges =
+                archive.timeline(List.of(), snapshot(LINEAGE, 30, 10))
+                        .lineageHistories()
                         .getFirst()
-                        .stretches();
+                        .ranges();
 
-        assertThat(stretches).extracting(RevisionRange::first).containsExactly(2L, 11L);
-        assertThat(stretches).extracting(RevisionRange::notBefore).containsOnly(Instant.EPOCH);
+        assertThat(ranges).extracting(RevisionRange::first).containsExactly(2L, 11L);
+        assertThat(ranges).extracting(RevisionRange::notBefore).containsOnly(Instant.EPOCH);
     }
 
     @Test
     void uncompactedSnapshotCoversAllRevisions() throws Exception {
-        assertThat(lines(kept.timeline(List.of(), snapshot(LINEAGE, 30, -1))))
+        assertThat(lines(archive.timeline(List.of(), snapshot(LINEAGE, 30, -1))))
                 .containsExactly("Stored 2..30");
     }
 
@@ -95,68 +95,70 @@ class TimelineTest {
     @Test
     void otherSnapshotsNarrowTimeBounds() throws Exception {
         var chapter =
-                kept.timeline(List.of(), snapshot(LINEAGE, 30, -1), snapshot(LINEAGE, 80, -1))
-                        .chapters()
+                archive.timeline(List.of(), snapshot(LINEAGE, 30, -1), snapshot(LINEAGE, 80, -1))
+                        .lineageHistories()
                         .getFirst();
-        var all = chapter.stretches().getFirst();
+        var all = chapter.ranges().getFirst();
 
-        assertThat(chapter.made(20, all)).isEqualTo(new Made(Instant.EPOCH, Kept.at(30)));
-        assertThat(chapter.made(31, all)).isEqualTo(new Made(Kept.at(30), Kept.at(80)));
+        assertThat(chapter.timeBounds(20, all))
+                .isEqualTo(new TimeBounds(Instant.EPOCH, TestArchive.at(30)));
+        assertThat(chapter.timeBounds(31, all))
+                .isEqualTo(new TimeBounds(TestArchive.at(30), TestArchive.at(80)));
     }
 
     /// Otherwise a search would miss matching changes.
     @Test
     void snapshotWithWrongTimestampHidesNoChanges() throws Exception {
         var chapter =
-                kept.timeline(
+                archive.timeline(
                                 List.of(),
                                 snapshot(LINEAGE, 30, -1),
-                                snapshot(LINEAGE, 50, -1, Kept.at(9)),
+                                snapshot(LINEAGE, 50, -1, TestArchive.at(9)),
                                 snapshot(LINEAGE, 80, -1))
-                        .chapters()
+                        .lineageHistories()
                         .getFirst();
 
-        assertThat(chapter.made(40, chapter.stretches().getFirst()))
-                .isEqualTo(new Made(Instant.EPOCH, Kept.at(80)));
+        assertThat(chapter.timeBounds(40, chapter.ranges().getFirst()))
+                .isEqualTo(new TimeBounds(Instant.EPOCH, TestArchive.at(80)));
     }
 
     @Test
     void changesOnlyInSnapshotWithWrongTimestampAreBoundedByNow() throws Exception {
-        var stretches =
-                kept.timeline(
+        var ranges =
+                archive.timeline(
                                 List.of(),
                                 snapshot(LINEAGE, 30, -1),
-                                snapshot(LINEAGE, 80, 30, Kept.at(9)))
-                        .chapters()
+                                snapshot(LINEAGE, 80, 30, TestArchive.at(9)))
+                        .lineageHistories()
                         .getFirst()
-                        .stretches();
+                        .ranges();
 
-        assertThat(stretches.getLast().notBefore()).isEqualTo(Instant.EPOCH);
-        assertThat(stretches.getLast().notAfter()).isEqualTo(Kept.NOW);
+        assertThat(ranges.getLast().notBefore()).isEqualTo(Instant.EPOCH);
+        assertThat(ranges.getLast().notAfter()).isEqualTo(TestArchive.NOW);
     }
 
     @Test
     void futureSnapshotDoesNotInvalidateOtherTimestamps() throws Exception {
         var chapter =
-                kept.timeline(
+                archive.timeline(
                                 List.of(),
-                                snapshot(LINEAGE, 10, -1, Kept.NOW.plusSeconds(9)),
+                                snapshot(LINEAGE, 10, -1, TestArchive.NOW.plusSeconds(9)),
                                 snapshot(LINEAGE, 30, -1),
                                 snapshot(LINEAGE, 80, -1))
-                        .chapters()
+                        .lineageHistories()
                         .getFirst();
 
-        assertThat(chapter.made(31, chapter.stretches().getFirst()))
-                .isEqualTo(new Made(Kept.at(30), Kept.at(80)));
+        assertThat(chapter.timeBounds(31, chapter.ranges().getFirst()))
+                .isEqualTo(new TimeBounds(TestArchive.at(30), TestArchive.at(80)));
     }
 
     @Test
     void reportsCorruptNewestSegmentAsMissing() throws Exception {
         log(LINEAGE, 2, 20);
         log(LINEAGE, 21, 40);
-        kept.damageNewest();
+        archive.damageNewest();
 
-        assertThat(lines(kept.timeline(List.of())))
+        assertThat(lines(archive.timeline(List.of())))
                 .containsExactly("Logged 2..20", "Missing 21..40");
     }
 
@@ -165,7 +167,7 @@ class TimelineTest {
         log(LINEAGE, 2, 20);
         log(LINEAGE, 10, 40);
 
-        assertThat(lines(kept.timeline(List.of())))
+        assertThat(lines(archive.timeline(List.of())))
                 .containsExactly("Logged 2..20", "Logged 21..40");
     }
 
@@ -174,28 +176,30 @@ class TimelineTest {
         var restored = new LineageId("00000000000000bb-test2");
         log(restored, 1_000_000_021, 1_000_000_030);
         log(LINEAGE, 2, 20);
-        var card =
+        var manifest =
                 new LineageManifest(
                         restored,
                         "token",
                         restored.clusterId(),
                         Optional.of(new LineageOrigin("dev", LINEAGE, 15)),
-                        Kept.NOON);
+                        TestArchive.NOON);
 
         var timeline =
-                kept.timeline(List.of(card), snapshot(restored, 1_000_000_020, 1_000_000_019));
+                archive.timeline(
+                        List.of(manifest), snapshot(restored, 1_000_000_020, 1_000_000_019));
 
         assertThat(lines(timeline))
                 .containsExactly(
                         "Logged 2..20",
                         "Stored 1000000020..1000000020",
                         "Logged 1000000021..1000000030");
-        assertThat(timeline.chapters().getLast().origin().orElseThrow().revision()).isEqualTo(15);
+        assertThat(timeline.lineageHistories().getLast().origin().orElseThrow().revision())
+                .isEqualTo(15);
 
-        kept.log.record(
-                new Gap(restored, 1_000_000_005, 1_000_000_019, "not archived", Kept.NOON),
-                Kept.KEY);
-        assertThat(lines(kept.timeline(List.of(card))))
+        archive.log.record(
+                new Gap(restored, 1_000_000_005, 1_000_000_019, "not archived", TestArchive.NOON),
+                TestArchive.KEY);
+        assertThat(lines(archive.timeline(List.of(manifest))))
                 .containsExactly(
                         "Logged 2..20",
                         "Missing 1000000005..1000000020",

@@ -58,7 +58,7 @@ class ChangeLogTest {
     }
 
     private LocalSegment put(LogPosition start, int revisions) throws Exception {
-        return put(Segments.seal(local, start, revisions, KEY));
+        return put(Segments.write(local, start, revisions, KEY));
     }
 
     private LocalSegment put(LocalSegment sealed) throws Exception {
@@ -84,7 +84,7 @@ class ChangeLogTest {
     private List<Long> read(long after, List<Unusable> unusable) throws IOException {
         var revisions = new ArrayList<Long>();
         var scratch = ScratchDirectory.at(root.resolve("scratch"));
-        try (var cursor = log.read(log.catalogue(), Segments.LINEAGE, after, scratch)) {
+        try (var cursor = log.read(log.catalog(), Segments.LINEAGE, after, scratch)) {
             while (cursor.nextRevision()) {
                 var events = new ArrayList<Segments.Change>();
                 while (cursor.nextEvent()) {
@@ -116,7 +116,7 @@ class ChangeLogTest {
         assertThat(read(15)).isEqualTo(range(16, 32));
         assertThat(read(11)).isEqualTo(range(12, 32));
         assertThat(read(32)).isEmpty();
-        assertThat(log.catalogue().runs()).hasSize(1);
+        assertThat(log.catalog().runs()).hasSize(1);
         assertThat(log.newest(Segments.LINEAGE).orElseThrow().last()).isEqualTo(32);
     }
 
@@ -125,26 +125,24 @@ class ChangeLogTest {
         var one = put(START, 10);
         var two = put(one.end(), 10);
         var cached = log.cachedIn(root.resolve("cache"));
-        var first = cached.catalogue();
+        var first = cached.catalog();
         // With cached footers, only the listing has to be unchanged.
         var file = inStore(one);
         var hidden = new byte[(int) Files.size(file)];
         Files.delete(file);
         Files.write(file, hidden);
 
-        assertThat(cached.catalogue()).isEqualTo(first);
+        assertThat(cached.catalog()).isEqualTo(first);
         put(two.end(), 3);
-        assertThat(cached.catalogue().segments()).hasSize(3);
-        assertThat(log.catalogue().segments()).hasSize(2);
+        assertThat(cached.catalog().segments()).hasSize(3);
+        assertThat(log.catalog().segments()).hasSize(2);
 
         var kept = Files.readAllBytes(root.resolve("cache"));
         kept[kept.length / 2] ^= 1;
         Files.write(root.resolve("cache"), Arrays.copyOf(kept, kept.length - 5));
-        assertThat(cached.catalogue().segments()).hasSizeGreaterThanOrEqualTo(2);
+        assertThat(cached.catalog().segments()).hasSizeGreaterThanOrEqualTo(2);
         Files.delete(inStore(two));
-        assertThat(cached.catalogue().segments())
-                .extracting(Entry::name)
-                .doesNotContain(two.name());
+        assertThat(cached.catalog().segments()).extracting(Entry::name).doesNotContain(two.name());
     }
 
     @Test
@@ -152,7 +150,7 @@ class ChangeLogTest {
         put(START, 10);
         var unreadable = Files.createDirectory(root.resolve("cache"));
 
-        assertThat(log.cachedIn(unreadable).catalogue().segments()).hasSize(1);
+        assertThat(log.cachedIn(unreadable).catalog().segments()).hasSize(1);
     }
 
     @Test
@@ -163,11 +161,11 @@ class ChangeLogTest {
         var own = Files.readString(identity);
         Files.writeString(identity, "{\"format\": 2, \"managerUid\": \"x\"}");
 
-        assertThat(log.cachedIn(home).catalogue().segments()).hasSize(1);
+        assertThat(log.cachedIn(home).catalog().segments()).hasSize(1);
         assertThat(home.directory()).isEmptyDirectory();
 
         Files.writeString(identity, own);
-        assertThat(log.cachedIn(home).catalogue().segments()).hasSize(1);
+        assertThat(log.cachedIn(home).catalog().segments()).hasSize(1);
         assertThat(home.directory().resolve("records/segments")).exists();
     }
 
@@ -181,8 +179,8 @@ class ChangeLogTest {
 
         assertThat(read(1)).isEqualTo(range(2, 28));
         assertThat(read(9)).isEqualTo(range(10, 28));
-        assertThat(log.catalogue().runs()).hasSize(1);
-        assertThat(log.catalogue().runs().getFirst().last()).isEqualTo(28);
+        assertThat(log.catalog().runs()).hasSize(1);
+        assertThat(log.catalog().runs().getFirst().last()).isEqualTo(28);
     }
 
     @Test
@@ -261,7 +259,7 @@ class ChangeLogTest {
 
         assertThat(read(1)).isEqualTo(range(2, 11));
         assertThat(read(21)).isEqualTo(range(22, 31));
-        assertThat(log.catalogue().runs()).hasSize(2);
+        assertThat(log.catalog().runs()).hasSize(2);
     }
 
     @Test
@@ -269,20 +267,20 @@ class ChangeLogTest {
         var one = put(START, 10);
         var two = put(one.end(), 10);
         var bytes = Files.readAllBytes(one.file());
-        var stranger = Segments.seal(local, two.end(), 5, SigningKey.create());
-        plant(stranger.name().toString(), Files.readAllBytes(stranger.file()));
+        var untrusted = Segments.write(local, two.end(), 5, SigningKey.create());
+        plant(untrusted.name().toString(), Files.readAllBytes(untrusted.file()));
         var other = new LineageId("00000000000000aa-test2");
-        var foreignLineage = Segments.seal(local, LogPosition.start(other, 21), 5, KEY);
+        var foreignLineage = Segments.write(local, LogPosition.start(other, 21), 5, KEY);
         plant(foreignLineage.name().toString(), Files.readAllBytes(foreignLineage.file()));
         plant(name(22, 31, "00000001"), bytes);
         plant(name(22, 32, "00000002"), Arrays.copyOf(bytes, bytes.length / 2));
         plant(name(22, 33, "00000003"), "nothing of the kind".getBytes(StandardCharsets.UTF_8));
         plant(name(22, 34, "00000004"), new byte[0]);
 
-        var catalogue = log.catalogue();
+        var catalog = log.catalog();
 
-        assertThat(catalogue.segments()).hasSize(2);
-        assertThat(catalogue.unusable().stream().map(Unusable::reason))
+        assertThat(catalog.segments()).hasSize(2);
+        assertThat(catalog.unusable().stream().map(Unusable::reason))
                 .hasSize(6)
                 .anyMatch(reason -> reason.startsWith("is signed by another key"))
                 .anyMatch(reason ->
@@ -311,7 +309,7 @@ class ChangeLogTest {
 
         assertThat(read(1, unusable)).isEqualTo(range(2, 11));
         assertThat(unusable.getFirst().reason()).contains("differs from the preceding segments");
-        assertThat(log.catalogue().runs()).hasSize(2);
+        assertThat(log.catalog().runs()).hasSize(2);
         assertThat(one.end().revision()).isEqualTo(11);
     }
 
@@ -320,7 +318,7 @@ class ChangeLogTest {
         var one = put(START, 10);
         put(one);
 
-        assertThat(log.catalogue().segments()).hasSize(1);
+        assertThat(log.catalog().segments()).hasSize(1);
     }
 
     /// A corrupted upload occupies the segment's name.
@@ -343,14 +341,14 @@ class ChangeLogTest {
         log.record(
                 new Gap(Segments.LINEAGE, 50, 50, "planted", Segments.NOON), SigningKey.create());
 
-        assertThat(log.catalogue().gaps()).containsExactly(gap);
-        assertThat(log.catalogue().unusable().getFirst().reason())
+        assertThat(log.catalog().gaps()).containsExactly(gap);
+        assertThat(log.catalog().unusable().getFirst().reason())
                 .contains("not signed by the cluster");
     }
 
     @Test
     void hashBeforeLastRevisionMatchesShorterSegment() throws Exception {
-        var nine = Segments.seal(local, START, 9, KEY);
+        var nine = Segments.write(local, START, 9, KEY);
         put(START, 10);
         var newest = log.newest(Segments.LINEAGE).orElseThrow();
 

@@ -12,7 +12,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
-import dev.quorate.backup.catalog.Damage;
+import dev.quorate.backup.catalog.Corruption;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationRecord;
@@ -86,11 +86,11 @@ class BackupRepositoryTest {
     void listsPublishedBackup() throws Exception {
         var manifest = publish(NOON);
 
-        var listed = backups.catalogue().backups();
+        var listed = backups.catalog().backups();
 
         assertThat(listed).hasSize(1);
         assertThat(listed.getFirst().manifest()).isEqualTo(manifest);
-        assertThat(listed.getFirst().choosable(key.verifyingKey())).isTrue();
+        assertThat(listed.getFirst().selectable(key.verifyingKey())).isTrue();
         assertThat(listed.getFirst().level()).isEqualTo(VerificationLevel.STRUCTURE);
     }
 
@@ -100,16 +100,16 @@ class BackupRepositoryTest {
         var draft = GoldenBackup.draft(file, NOON);
         flipBit(file, 5000);
 
-        assertThatThrownBy(() -> backups.publish(file, draft, key, GoldenBackup.around()))
+        assertThatThrownBy(() -> backups.publish(file, draft, key, GoldenBackup.context()))
                 .hasMessageContaining("changed on the local disk");
-        assertThat(backups.catalogue().backups()).isEmpty();
+        assertThat(backups.catalog().backups()).isEmpty();
     }
 
     @Test
     void storesNothingWhenCheckFailsDuringUpload() throws Exception {
         var file = GoldenBackup.unpack("3.6.16-history", directory);
-        var sound = GoldenBackup.draft(file, NOON);
-        var unsound =
+        var valid = GoldenBackup.draft(file, NOON);
+        var corrupt =
                 new OperatorException(
                         Failure.MISMATCH,
                         dev.quorate.ErrorCode.SNAPSHOT_CORRUPT,
@@ -118,21 +118,21 @@ class BackupRepositoryTest {
                         "look");
         var draft =
                 new Draft(
-                        sound.clusterUid(),
-                        sound.lineage(),
-                        sound.clusterId(),
-                        sound.etcdVersion(),
-                        sound.source(),
-                        sound.revision(),
-                        sound.toolVersion(),
-                        sound.takenAt(),
-                        sound.recipients(),
+                        valid.clusterUid(),
+                        valid.lineage(),
+                        valid.clusterId(),
+                        valid.etcdVersion(),
+                        valid.source(),
+                        valid.revision(),
+                        valid.toolVersion(),
+                        valid.takenAt(),
+                        valid.recipients(),
                         () -> {
-                            throw unsound;
+                            throw corrupt;
                         });
 
-        assertThatThrownBy(() -> backups.publish(file, draft, key, GoldenBackup.around()))
-                .isSameAs(unsound);
+        assertThatThrownBy(() -> backups.publish(file, draft, key, GoldenBackup.context()))
+                .isSameAs(corrupt);
         try (var objects = store.list("")) {
             assertThat(objects).isEmpty();
         }
@@ -157,14 +157,14 @@ class BackupRepositoryTest {
         var meanwhile =
                 new TransferListener() {
                     @Override
-                    public void begun(String what, long bytes) {
+                    public void started(String what, long bytes) {
                         if (bytes == 0) {
                             write(target, "user data");
                         }
                     }
 
                     @Override
-                    public void moved(long bytes) {}
+                    public void transferred(long bytes) {}
                 };
 
         assertThatThrownBy(() -> backups.fetch(manifest, target, meanwhile))
@@ -216,20 +216,21 @@ class BackupRepositoryTest {
 
         assertThat(inspect(manifest, VerificationLevel.CHECKSUM))
                 .get()
-                .extracting(Damage::problem)
+                .extracting(Corruption::problem)
                 .asString()
                 .isEqualTo("object not found");
 
         Files.write(data, Arrays.copyOf(bytes, bytes.length - 1));
         assertThat(inspect(manifest, VerificationLevel.CHECKSUM))
                 .get()
-                .extracting(Damage::problem)
+                .extracting(Corruption::problem)
                 .asString()
                 .startsWith("data is truncated: ")
                 .contains("of %d bytes".formatted(bytes.length));
     }
 
-    private Optional<Damage> inspect(Manifest manifest, VerificationLevel level) throws Exception {
+    private Optional<Corruption> inspect(Manifest manifest, VerificationLevel level)
+            throws Exception {
         return backups.inspect(
                 manifest,
                 level,
@@ -261,12 +262,12 @@ class BackupRepositoryTest {
         for (int calls = 0; completed == 0; calls++) {
             assertThat(calls).isLessThan(20);
             var crashing = new CrashingStore(store, calls);
-            var before = backups.catalogue().backups().size();
+            var before = backups.catalog().backups().size();
             try {
                 GoldenBackup.publish(crashing, file, NOON.plusSeconds(calls), key);
                 completed++;
             } catch (CrashingStore.Crash _) {
-                var after = backups.catalogue().backups();
+                var after = backups.catalog().backups();
                 assertThat(after.size()).isBetween(before, before + 1);
                 for (var backup : after) {
                     assertThat(inspect(backup.manifest(), VerificationLevel.STRUCTURE)).isEmpty();
@@ -274,8 +275,8 @@ class BackupRepositoryTest {
             }
         }
 
-        assertThat(backups.catalogue().backups()).isNotEmpty();
-        assertThat(backups.catalogue().orphans()).isNotEmpty();
+        assertThat(backups.catalog().backups()).isNotEmpty();
+        assertThat(backups.catalog().orphans()).isNotEmpty();
     }
 
     @Test
@@ -283,7 +284,7 @@ class BackupRepositoryTest {
         var kept = publish(NOON);
         var orphaned = publish(NOON.plusSeconds(1));
         Files.delete(objectFile(orphaned, "manifest.json"));
-        var orphans = backups.catalogue().orphans();
+        var orphans = backups.catalog().orphans();
         var stale =
                 List.of(
                         orphans.getFirst(),
@@ -302,14 +303,16 @@ class BackupRepositoryTest {
 
     @Test
     void refusesRepositoryOfAnotherCluster() throws Exception {
-        backups.claim(GoldenBackup.card("uid-1"), key);
+        backups.claim(GoldenBackup.clusterManifest("uid-1"), key);
 
-        assertThatThrownBy(() -> backups.claim(GoldenBackup.card("uid-2"), SigningKey.create()))
+        assertThatThrownBy(() ->
+                        backups.claim(GoldenBackup.clusterManifest("uid-2"), SigningKey.create()))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
                         refused -> assertThat(refused.failure()).isEqualTo(Failure.REFUSED));
-        assertThat(backups.card().orElseThrow().card()).isEqualTo(GoldenBackup.card("uid-1"));
-        backups.claim(GoldenBackup.card("uid-1"), key);
+        assertThat(backups.clusterManifest().orElseThrow().manifest())
+                .isEqualTo(GoldenBackup.clusterManifest("uid-1"));
+        backups.claim(GoldenBackup.clusterManifest("uid-1"), key);
     }
 
     @Test
@@ -324,8 +327,9 @@ class BackupRepositoryTest {
                         LINEAGE, "prod-0011", "cdf818194e3a8c32", Optional.empty(), NOON),
                 key);
 
-        assertThat(backups.lineages(key.verifyingKey()).card(LINEAGE)).contains(card);
-        assertThat(backups.lineages(SigningKey.create().verifyingKey()).card(LINEAGE)).isEmpty();
+        assertThat(backups.lineages(key.verifyingKey()).manifest(LINEAGE)).contains(card);
+        assertThat(backups.lineages(SigningKey.create().verifyingKey()).manifest(LINEAGE))
+                .isEmpty();
         assertThat(LineageOrigin.parse(origin.toString())).contains(origin);
         assertThat(LineageOrigin.parse("20260102T120000.000Z-4")).isEmpty();
     }
@@ -333,18 +337,18 @@ class BackupRepositoryTest {
     @Test
     void acceptsCorruptionRecordOnlyFromBackupSigner() throws Exception {
         var manifest = publish(NOON);
-        var proof =
+        var verification =
                 new VerificationRecord(
                         manifest.id(),
                         LINEAGE,
                         manifest.stored(),
-                        VerificationLevel.DAMAGED,
+                        VerificationLevel.CORRUPT,
                         Optional.of("gone"),
                         "0.1.0",
                         NOON.plusSeconds(100));
 
-        backups.record(proof, SigningKey.create());
-        assertThat(backups.catalogue().backups().getFirst().level())
+        backups.record(verification, SigningKey.create());
+        assertThat(backups.catalog().backups().getFirst().level())
                 .isEqualTo(VerificationLevel.STRUCTURE);
 
         backups.record(
@@ -352,14 +356,14 @@ class BackupRepositoryTest {
                         manifest.id(),
                         LINEAGE,
                         manifest.stored(),
-                        VerificationLevel.DAMAGED,
+                        VerificationLevel.CORRUPT,
                         Optional.of("gone"),
                         "0.1.0",
                         NOON.plusSeconds(200)),
                 key);
-        assertThat(backups.catalogue().backups().getFirst().level())
-                .isEqualTo(VerificationLevel.DAMAGED);
-        assertThat(backups.catalogue().latest(key.verifyingKey())).isEmpty();
+        assertThat(backups.catalog().backups().getFirst().level())
+                .isEqualTo(VerificationLevel.CORRUPT);
+        assertThat(backups.catalog().latest(key.verifyingKey())).isEmpty();
     }
 
     @Test
@@ -378,10 +382,10 @@ class BackupRepositoryTest {
                     key);
         }
 
-        var backup = backups.catalogue().backups().getFirst();
+        var backup = backups.catalog().backups().getFirst();
 
-        assertThat(backup.provenAt(VerificationLevel.STRUCTURE)).isEqualTo(NOON.plusSeconds(100));
-        assertThat(backup.lookedAt()).isEqualTo(NOON.plusSeconds(200));
+        assertThat(backup.verifiedAt(VerificationLevel.STRUCTURE)).isEqualTo(NOON.plusSeconds(100));
+        assertThat(backup.checkedAt()).isEqualTo(NOON.plusSeconds(200));
     }
 
     @Test
@@ -395,7 +399,7 @@ class BackupRepositoryTest {
 
         assertThat(removed).containsExactly(old);
         assertThat(objectFile(old, "data.zst")).doesNotExist();
-        assertThat(backups.catalogue().backups())
+        assertThat(backups.catalog().backups())
                 .extracting(Backup::manifest)
                 .containsExactly(newest);
         assertThat(
@@ -426,7 +430,7 @@ class BackupRepositoryTest {
                         refused ->
                                 assertThat(refused.code())
                                         .isEqualTo(ErrorCode.RETAINED_BACKUP_MISSING));
-        assertThat(backups.catalogue().backups())
+        assertThat(backups.catalog().backups())
                 .extracting(Backup::manifest)
                 .containsExactly(old, newest);
     }
@@ -447,11 +451,11 @@ class BackupRepositoryTest {
                                 .formatted(CLUSTER, LINEAGE, draft.id().folder()));
         store.put(data, ObjectSource.of(new byte[] {1}), PutCondition.ALWAYS);
 
-        assertThatThrownBy(() -> backups.publish(file, draft, key, GoldenBackup.around()))
+        assertThatThrownBy(() -> backups.publish(file, draft, key, GoldenBackup.context()))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
                         refused -> assertThat(refused.code()).isEqualTo(ErrorCode.OBJECT_EXISTS));
-        assertThat(backups.catalogue().backups())
+        assertThat(backups.catalog().backups())
                 .extracting(Backup::manifest)
                 .containsExactly(manifest);
     }

@@ -1,11 +1,11 @@
 package dev.quorate.backup.repository;
 
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ForwardingStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.PutResult;
-import dev.quorate.backup.store.StoreAround;
 import dev.quorate.backup.store.StoredObject;
 
 import java.io.IOException;
@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /// A store that simulates a crash of its caller after a number of calls.
-public final class CrashingStore extends StoreAround {
+public final class CrashingStore extends ForwardingStore {
     private final AtomicInteger callsLeft;
     private final Runnable death;
 

@@ -93,7 +93,7 @@ class EscrowTest {
                 Stores.openOrCreate(
                         new StoreAddress.Directory(root.resolve("store")), StoreSettings.DEFAULT)) {
             var backups = BackupRepository.open(store, "prod");
-            backups.keepEscrow(lost, AgeTestKeys.RECIPIENTS);
+            backups.updateEscrow(lost, AgeTestKeys.RECIPIENTS);
             Files.createDirectories(next.root().resolve("clusters"));
             Files.move(
                     unpack(root.resolve("store/prod/escrow.age")),
@@ -106,7 +106,7 @@ class EscrowTest {
                     .isNotEqualTo(known);
 
             Files.delete(root.resolve("store/prod/escrow.age"));
-            backups.keepEscrow(found, AgeTestKeys.RECIPIENTS);
+            backups.updateEscrow(found, AgeTestKeys.RECIPIENTS);
             assertThat(unpack(root.resolve("store/prod/escrow.age")).resolve("manager.json"))
                     .content()
                     .contains(known);
@@ -136,7 +136,7 @@ class EscrowTest {
             try {
                 var backups = BackupRepository.open(store, "prod");
                 for (int time = 0; time < 50; time++) {
-                    assertThat(backups.keepEscrow(home, AgeTestKeys.RECIPIENTS)).isEmpty();
+                    assertThat(backups.updateEscrow(home, AgeTestKeys.RECIPIENTS)).isEmpty();
                 }
             } finally {
                 done.set(true);
@@ -153,7 +153,7 @@ class EscrowTest {
     private static boolean replaces(BackupRepository backups, FileClusterState home, Path object)
             throws Exception {
         var before = Files.exists(object) ? Files.readAllBytes(object) : new byte[0];
-        assertThat(backups.keepEscrow(home, AgeTestKeys.RECIPIENTS)).isEmpty();
+        assertThat(backups.updateEscrow(home, AgeTestKeys.RECIPIENTS)).isEmpty();
         return !Arrays.equals(before, Files.readAllBytes(object));
     }
 
@@ -164,18 +164,18 @@ class EscrowTest {
                 Stores.openOrCreate(
                         new StoreAddress.Directory(root.resolve("store")), StoreSettings.DEFAULT)) {
             var backups = BackupRepository.open(store, "prod");
-            backups.keepEscrow(home, AgeTestKeys.RECIPIENTS);
+            backups.updateEscrow(home, AgeTestKeys.RECIPIENTS);
             var object = root.resolve("store/prod/escrow.age");
             var whole = Files.readAllBytes(object);
             Files.delete(home.pki().resolve("peer-ca/current/key.pem"));
 
-            var warning = backups.keepEscrow(home, AgeTestKeys.RECIPIENTS);
+            var warning = backups.updateEscrow(home, AgeTestKeys.RECIPIENTS);
 
             assertThat(warning).hasValueSatisfying(lost -> assertThat(lost).contains("key.pem"));
             assertThat(object).hasBinaryContent(whole);
             // An incomplete escrow is better than none.
             Files.delete(object);
-            assertThat(backups.keepEscrow(home, AgeTestKeys.RECIPIENTS)).isEmpty();
+            assertThat(backups.updateEscrow(home, AgeTestKeys.RECIPIENTS)).isEmpty();
             assertThat(object).exists();
         }
     }
@@ -183,7 +183,7 @@ class EscrowTest {
     private Path unpack(Path object) throws Exception {
         var tar = root.resolve("escrow.tar");
         try (var in = Files.newInputStream(object);
-                var opened = AgeTestKeys.right(root).open(in)) {
+                var opened = AgeTestKeys.right(root).decrypt(in)) {
             Files.write(tar, opened.readAllBytes());
         }
         var target = Files.createDirectory(root.resolve("unpacked"));

@@ -7,8 +7,8 @@ import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.repository.SnapshotUploader.Checked;
+import dev.quorate.backup.repository.SnapshotUploader.Context;
 import dev.quorate.backup.repository.SnapshotUploader.Draft;
-import dev.quorate.backup.repository.SnapshotUploader.Surroundings;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotVerdict;
 import dev.quorate.backup.snapshot.bolt.TrailerRule;
@@ -54,7 +54,7 @@ public final class GoldenBackup {
     public static Draft draft(Path file, Instant takenAt, AgeRecipients recipients)
             throws IOException, InterruptedException {
         try (var snapshot = SnapshotFile.open(file)) {
-            var report = ((SnapshotVerdict.Sound) snapshot.verify(TrailerRule.REQUIRED)).report();
+            var report = ((SnapshotVerdict.Intact) snapshot.verify(TrailerRule.REQUIRED)).report();
             return new Draft(
                     "uid-1",
                     LINEAGE,
@@ -69,18 +69,18 @@ public final class GoldenBackup {
         }
     }
 
-    public static Surroundings around() {
-        return new Surroundings(
+    public static Context context() {
+        return new Context(
                 () -> {}, InstantSource.fixed(NOON.plusSeconds(60)), TransferListener.none());
     }
 
     public static Manifest publish(BackupStore store, Path file, Instant takenAt, SigningKey key)
             throws IOException, InterruptedException {
         return BackupRepository.open(store, CLUSTER)
-                .publish(file, draft(file, takenAt), key, around());
+                .publish(file, draft(file, takenAt), key, context());
     }
 
-    public static ClusterManifest card(String uid) {
+    public static ClusterManifest clusterManifest(String uid) {
         return new ClusterManifest(
                 CLUSTER,
                 uid,

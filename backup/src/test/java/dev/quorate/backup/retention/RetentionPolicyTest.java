@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.retention.RetentionCandidate.Standing;
+import dev.quorate.backup.retention.RetentionCandidate.VerificationState;
 import dev.quorate.backup.retention.RetentionPlan.Verdict;
 
 import org.junit.jupiter.api.Test;
@@ -29,12 +29,9 @@ class RetentionPolicyTest {
     private static final LineageId SECOND = new LineageId("00000000000000bb-22");
     private static final RetentionPolicy POLICY = new RetentionPolicy(2, Duration.ofDays(7));
 
-    private static RetentionCandidate daysOld(int days, Standing standing) {
+    private static RetentionCandidate daysOld(int days, VerificationState state) {
         return new RetentionCandidate(
-                new BackupId(NOW.minus(Duration.ofDays(days)), 1000 - days),
-                FIRST,
-                standing,
-                false);
+                new BackupId(NOW.minus(Duration.ofDays(days)), 1000 - days), FIRST, state, false);
     }
 
     private static List<String> reasons(List<RetentionCandidate> candidates) {
@@ -47,7 +44,7 @@ class RetentionPolicyTest {
     void keepsWindowAndNewestBackupsWithReasons() {
         var all =
                 IntStream.of(30, 20, 3, 2, 1)
-                        .mapToObj(days -> daysOld(days, Standing.VERIFIED))
+                        .mapToObj(days -> daysOld(days, VerificationState.VERIFIED))
                         .toList();
 
         assertThat(reasons(all))
@@ -63,10 +60,10 @@ class RetentionPolicyTest {
     void countsOnlyVerifiedBackups() {
         var all =
                 List.of(
-                        daysOld(40, Standing.VERIFIED),
-                        daysOld(30, Standing.VERIFIED),
-                        daysOld(20, Standing.UNVERIFIED),
-                        daysOld(10, Standing.UNVERIFIED));
+                        daysOld(40, VerificationState.VERIFIED),
+                        daysOld(30, VerificationState.VERIFIED),
+                        daysOld(20, VerificationState.UNVERIFIED),
+                        daysOld(10, VerificationState.UNVERIFIED));
 
         assertThat(reasons(all))
                 .containsExactly(
@@ -82,11 +79,11 @@ class RetentionPolicyTest {
         var policy = new RetentionPolicy(1, Duration.ofDays(7), 4, 0);
         var all =
                 List.of(
-                        daysOld(40, Standing.UNVERIFIED),
-                        daysOld(30, Standing.VERIFIED),
-                        daysOld(20, Standing.UNVERIFIED),
-                        daysOld(10, Standing.UNVERIFIED),
-                        daysOld(1, Standing.VERIFIED));
+                        daysOld(40, VerificationState.UNVERIFIED),
+                        daysOld(30, VerificationState.VERIFIED),
+                        daysOld(20, VerificationState.UNVERIFIED),
+                        daysOld(10, VerificationState.UNVERIFIED),
+                        daysOld(1, VerificationState.VERIFIED));
 
         assertThat(policy.plan(all, NOW).verdicts())
                 .extracting(Verdict::kept, Verdict::reason)
@@ -103,7 +100,7 @@ class RetentionPolicyTest {
         var policy = new RetentionPolicy(1, Duration.ofDays(1), 0, 4);
         var all =
                 IntStream.rangeClosed(1, 60)
-                        .mapToObj(days -> daysOld(days, Standing.VERIFIED))
+                        .mapToObj(days -> daysOld(days, VerificationState.VERIFIED))
                         .toList();
 
         assertThat(policy.plan(all, NOW).kept())
@@ -111,19 +108,19 @@ class RetentionPolicyTest {
                 .extracting(Verdict::backup)
                 .as("three Sundays; this week's newest backup is retained by another rule")
                 .containsExactly(
-                        daysOld(21, Standing.VERIFIED),
-                        daysOld(14, Standing.VERIFIED),
-                        daysOld(7, Standing.VERIFIED));
+                        daysOld(21, VerificationState.VERIFIED),
+                        daysOld(14, VerificationState.VERIFIED),
+                        daysOld(7, VerificationState.VERIFIED));
     }
 
     @Test
     void removesNothingWhileTheNewestIsSuspect() {
         var all =
                 List.of(
-                        daysOld(50, Standing.VERIFIED),
-                        daysOld(40, Standing.VERIFIED),
-                        daysOld(30, Standing.VERIFIED),
-                        daysOld(1, Standing.SUSPECT));
+                        daysOld(50, VerificationState.VERIFIED),
+                        daysOld(40, VerificationState.VERIFIED),
+                        daysOld(30, VerificationState.VERIFIED),
+                        daysOld(1, VerificationState.SUSPECT));
 
         assertThat(POLICY.plan(all, NOW).removed()).isEmpty();
     }
@@ -178,16 +175,18 @@ class RetentionPolicyTest {
     }
 
     private static RetentionCandidate taken(Instant at, long revision) {
-        return new RetentionCandidate(new BackupId(at, revision), FIRST, Standing.VERIFIED, false);
+        return new RetentionCandidate(
+                new BackupId(at, revision), FIRST, VerificationState.VERIFIED, false);
     }
 
     @Test
     void keepsHeldBackup() {
         var held =
                 new RetentionCandidate(
-                        new BackupId(Instant.EPOCH, 5), FIRST, Standing.VERIFIED, true);
+                        new BackupId(Instant.EPOCH, 5), FIRST, VerificationState.VERIFIED, true);
         var all = new ArrayList<>(List.of(held));
-        IntStream.rangeClosed(1, 5).forEach(days -> all.add(daysOld(days + 10, Standing.VERIFIED)));
+        IntStream.rangeClosed(1, 5)
+                .forEach(days -> all.add(daysOld(days + 10, VerificationState.VERIFIED)));
 
         assertThat(POLICY.plan(all, NOW).kept()).extracting(Verdict::backup).contains(held);
     }
@@ -196,9 +195,10 @@ class RetentionPolicyTest {
     void keepsLastBackupOfEndedLineage() {
         var old =
                 new RetentionCandidate(
-                        new BackupId(Instant.EPOCH, 5), SECOND, Standing.VERIFIED, false);
+                        new BackupId(Instant.EPOCH, 5), SECOND, VerificationState.VERIFIED, false);
         var all = new ArrayList<>(List.of(old));
-        IntStream.rangeClosed(1, 5).forEach(days -> all.add(daysOld(days, Standing.VERIFIED)));
+        IntStream.rangeClosed(1, 5)
+                .forEach(days -> all.add(daysOld(days, VerificationState.VERIFIED)));
 
         assertThat(POLICY.plan(all, NOW).kept()).extracting(Verdict::backup).contains(old);
     }
@@ -207,7 +207,7 @@ class RetentionPolicyTest {
     void detectsRemovalOfMoreThanHalf() {
         var all =
                 IntStream.rangeClosed(1, 5)
-                        .mapToObj(tens -> daysOld(10 * tens, Standing.VERIFIED))
+                        .mapToObj(tens -> daysOld(10 * tens, VerificationState.VERIFIED))
                         .toList();
 
         assertThat(POLICY.plan(all, NOW).removesMoreThanHalf()).isTrue();
@@ -225,7 +225,7 @@ class RetentionPolicyTest {
             all.add(taken(now, 1000 + hour));
             if (hour % 24 == 0) {
                 var plan = policy.plan(all, now);
-                assertThat(plan.waitingFrom()).isEmpty();
+                assertThat(plan.postponedFrom()).isEmpty();
                 all.removeAll(plan.removed().stream().map(Verdict::backup).toList());
             }
         }
@@ -242,7 +242,7 @@ class RetentionPolicyTest {
         int nights = 0;
         for (var waits = true; waits; nights++) {
             var whole = policy.plan(all, NOW);
-            var from = whole.waitingFrom();
+            var from = whole.postponedFrom();
             var removed = from.map(whole::upTo).orElse(whole).removed();
             waits = from.isPresent();
             assertThat(removed).hasSizeBetween(1, all.size() / 2);
@@ -277,7 +277,7 @@ class RetentionPolicyTest {
         for (var lineage : List.of(FIRST, SECOND)) {
             all.stream()
                     .filter(one -> one.lineage().equals(lineage))
-                    .filter(one -> one.standing() == Standing.VERIFIED)
+                    .filter(one -> one.state() == VerificationState.VERIFIED)
                     .max(
                             Comparator.comparingLong(
                                             (RetentionCandidate one) -> one.id().revision())
@@ -302,7 +302,7 @@ class RetentionPolicyTest {
 
     private static long verified(List<Verdict> verdicts) {
         return verdicts.stream()
-                .filter(verdict -> verdict.backup().standing() == Standing.VERIFIED)
+                .filter(verdict -> verdict.backup().state() == VerificationState.VERIFIED)
                 .count();
     }
 
@@ -319,7 +319,7 @@ class RetentionPolicyTest {
                         new RetentionCandidate(
                                 id,
                                 random.nextBoolean() ? FIRST : SECOND,
-                                Standing.values()[random.nextInt(3)],
+                                VerificationState.values()[random.nextInt(3)],
                                 random.nextInt(10) == 0));
             }
         }

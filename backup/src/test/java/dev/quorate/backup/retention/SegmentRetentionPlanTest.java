@@ -9,7 +9,7 @@ import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.segment.ChainHash;
 import dev.quorate.backup.log.segment.Segment;
 import dev.quorate.backup.log.segment.SegmentName;
-import dev.quorate.backup.retention.RetentionCandidate.Standing;
+import dev.quorate.backup.retention.RetentionCandidate.VerificationState;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
@@ -38,7 +38,10 @@ class SegmentRetentionPlanTest {
         var at = NOW.minus(Duration.ofDays(age));
         backups.add(
                 new RetentionCandidate(
-                        new BackupId(at, 10L * number), LINEAGE, Standing.VERIFIED, false));
+                        new BackupId(at, 10L * number),
+                        LINEAGE,
+                        VerificationState.VERIFIED,
+                        false));
         var hash = new ChainHash("0".repeat(64));
         var segment =
                 new Segment(

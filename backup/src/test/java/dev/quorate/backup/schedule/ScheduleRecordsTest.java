@@ -34,32 +34,32 @@ class ScheduleRecordsTest {
 
     @Test
     void missingRecordReadsAsNewSchedule() throws IOException {
-        assertThat(records.standing(JobType.SNAPSHOT)).isEqualTo(ScheduleStatus.NEW);
-        assertThat(records.order(JobType.SNAPSHOT)).isEqualTo(SchedulePause.NONE);
+        assertThat(records.status(JobType.SNAPSHOT)).isEqualTo(ScheduleStatus.NEW);
+        assertThat(records.pauseState(JobType.SNAPSHOT)).isEqualTo(SchedulePause.NONE);
         assertThat(records.runs()).isEmpty();
     }
 
     @Test
     void roundTripsStatusAndPauses() throws IOException {
-        var standing =
+        var status =
                 ScheduleStatus.NEW
-                        .done(NOW, NOW, NOW.plusSeconds(3), "backup x")
-                        .begun(NOW.plusSeconds(60), NOW.plusSeconds(61))
-                        .putOff(NOW.plusSeconds(62), "no quorum");
+                        .succeeded(NOW, NOW, NOW.plusSeconds(3), "backup x")
+                        .started(NOW.plusSeconds(60), NOW.plusSeconds(61))
+                        .deferred(NOW.plusSeconds(62), "no quorum");
         var failed =
                 ScheduleStatus.NEW.failed(
                         NOW, NOW, "the store is unreachable", "quorate backup list");
         var pause = SchedulePause.NONE.paused(new SchedulePause.Pause("ann", "audit", NOW));
 
-        records.write(JobType.SNAPSHOT, standing);
+        records.write(JobType.SNAPSHOT, status);
         records.write(JobType.VERIFICATION, failed);
         records.write(JobType.SNAPSHOT, pause);
         records.write(JobType.RETENTION, pause.resumed(NOW));
 
-        assertThat(records.standing(JobType.SNAPSHOT)).isEqualTo(standing);
-        assertThat(records.standing(JobType.VERIFICATION)).isEqualTo(failed);
-        assertThat(records.order(JobType.SNAPSHOT)).isEqualTo(pause);
-        assertThat(records.order(JobType.RETENTION)).isEqualTo(pause.resumed(NOW));
+        assertThat(records.status(JobType.SNAPSHOT)).isEqualTo(status);
+        assertThat(records.status(JobType.VERIFICATION)).isEqualTo(failed);
+        assertThat(records.pauseState(JobType.SNAPSHOT)).isEqualTo(pause);
+        assertThat(records.pauseState(JobType.RETENTION)).isEqualTo(pause.resumed(NOW));
     }
 
     @Test
@@ -93,7 +93,7 @@ class ScheduleRecordsTest {
         Files.writeString(directory.resolve("records/schedule-snapshot.json"), "{");
 
         assertThatExceptionOfType(OperatorException.class)
-                .isThrownBy(() -> records.standing(JobType.SNAPSHOT))
+                .isThrownBy(() -> records.status(JobType.SNAPSHOT))
                 .satisfies(problem -> {
                     assertThat(problem.code()).isEqualTo(ErrorCode.RECORD_DAMAGED);
                     assertThat(problem.remedy()).contains("rm ", "schedule-snapshot.json");

@@ -28,9 +28,9 @@ class ScheduleTest {
     @Test
     void isDueAtItsSlot() {
         assertThat(hourly(ScheduleStatus.NEW).at(time("11:00")))
-                .isEqualTo(new Now(time("11:00"), Reason.ON_TIME));
+                .isEqualTo(new Now(time("11:00"), Reason.SCHEDULED));
         assertThat(hourly(ScheduleStatus.NEW).at(time("11:00").plusSeconds(40)))
-                .isEqualTo(new Now(time("11:00"), Reason.ON_TIME));
+                .isEqualTo(new Now(time("11:00"), Reason.SCHEDULED));
     }
 
     @Test
@@ -42,7 +42,7 @@ class ScheduleTest {
     @Test
     void catchesUpOnlyLastMissedSlot() {
         assertThat(hourly(done("11:00")).at(time("19:20")))
-                .isEqualTo(new Now(time("19:00"), Reason.MADE_UP));
+                .isEqualTo(new Now(time("19:00"), Reason.CATCH_UP));
     }
 
     @Test
@@ -65,19 +65,19 @@ class ScheduleTest {
 
     @Test
     void retriesDeferredRunSoon() {
-        var waiting = ScheduleStatus.NEW.putOff(time("11:00"), "no quorum");
+        var waiting = ScheduleStatus.NEW.deferred(time("11:00"), "no quorum");
 
         assertThat(hourly(waiting).at(time("11:00").plusSeconds(4)))
                 .isEqualTo(new Later(time("11:00").plusSeconds(10)));
         assertThat(hourly(waiting).at(time("11:00").plusSeconds(10)))
-                .isEqualTo(new Now(time("11:00"), Reason.PUT_OFF));
+                .isEqualTo(new Now(time("11:00"), Reason.DEFERRED));
         assertThat(hourly(waiting).at(time("14:10")))
-                .isEqualTo(new Now(time("14:00"), Reason.PUT_OFF));
+                .isEqualTo(new Now(time("14:00"), Reason.DEFERRED));
     }
 
     @Test
     void rerunsInterruptedAttempt() {
-        var cut = done("11:00").begun(time("12:00"), time("12:00"));
+        var cut = done("11:00").started(time("12:00"), time("12:00"));
 
         assertThat(hourly(cut).at(time("12:05")))
                 .isEqualTo(new Now(time("12:00"), Reason.INTERRUPTED));
@@ -85,7 +85,7 @@ class ScheduleTest {
 
     @Test
     void manualRunCoversEarlierSlots() {
-        var asked = ScheduleStatus.NEW.done(time("11:40"), time("11:40"), time("11:41"), "");
+        var asked = ScheduleStatus.NEW.succeeded(time("11:40"), time("11:40"), time("11:41"), "");
 
         assertThat(hourly(asked).at(time("11:42"))).isEqualTo(new Later(time("12:00")));
     }
@@ -93,7 +93,7 @@ class ScheduleTest {
     @Test
     void doesNotRetryRunThatEndedWithWarning() {
         var found =
-                ScheduleStatus.NEW.found(time("11:00"), time("11:01"), "damaged", "quorate ...");
+                ScheduleStatus.NEW.warning(time("11:00"), time("11:01"), "damaged", "quorate ...");
 
         assertThat(hourly(found).at(time("11:02"))).isEqualTo(new Later(time("12:00")));
     }
@@ -110,7 +110,7 @@ class ScheduleTest {
 
     @Test
     void clockMovingBackRepeatsNoSlot() {
-        var done = done("11:00").done(time("12:00"), time("12:00"), time("12:01"), "");
+        var done = done("11:00").succeeded(time("12:00"), time("12:00"), time("12:01"), "");
 
         assertThat(hourly(done).at(time("11:10"))).isEqualTo(new Later(time("13:00")));
     }
@@ -118,13 +118,13 @@ class ScheduleTest {
     @Test
     void recoversFromClockThatWasYearsAhead() {
         var ahead = Instant.parse("2031-03-01T11:00:00Z");
-        var done = ScheduleStatus.NEW.done(ahead, ahead, ahead, "");
+        var done = ScheduleStatus.NEW.succeeded(ahead, ahead, ahead, "");
 
         assertThat(hourly(done).at(time("11:10")))
-                .isEqualTo(new Now(time("11:00"), Reason.MADE_UP));
+                .isEqualTo(new Now(time("11:00"), Reason.CATCH_UP));
         assertThat(hourly(done("11:00")).at(time("11:11"))).isEqualTo(new Later(time("12:00")));
         assertThat(hourly(done).at(time("12:00")))
-                .isEqualTo(new Now(time("12:00"), Reason.ON_TIME));
+                .isEqualTo(new Now(time("12:00"), Reason.SCHEDULED));
     }
 
     @Test
@@ -132,7 +132,7 @@ class ScheduleTest {
         var ahead = Instant.parse("2031-03-01T11:00:00Z");
 
         assertThat(hourly(ahead, ScheduleStatus.NEW, SchedulePause.NONE).at(time("11:10")))
-                .isEqualTo(new Now(time("11:00"), Reason.MADE_UP));
+                .isEqualTo(new Now(time("11:00"), Reason.CATCH_UP));
         assertThat(hourly(ahead, done("11:00"), SchedulePause.NONE).at(time("11:11")))
                 .isEqualTo(new Later(time("12:00")));
     }
@@ -142,12 +142,12 @@ class ScheduleTest {
         var failed =
                 ScheduleStatus.NEW.failed(
                         time("23:00"), time("23:00"), "the store is unreachable", "");
-        var waiting = ScheduleStatus.NEW.putOff(time("23:00"), "no quorum");
+        var waiting = ScheduleStatus.NEW.deferred(time("23:00"), "no quorum");
 
         assertThat(hourly(failed).at(time("11:05")))
                 .isEqualTo(new Now(time("11:00"), Reason.RETRY));
         assertThat(hourly(waiting).at(time("11:05")))
-                .isEqualTo(new Now(time("11:00"), Reason.PUT_OFF));
+                .isEqualTo(new Now(time("11:00"), Reason.DEFERRED));
     }
 
     @Test
@@ -164,23 +164,23 @@ class ScheduleTest {
     }
 
     private static ScheduleStatus done(String slot) {
-        return ScheduleStatus.NEW.done(time(slot), time(slot), time(slot).plusSeconds(2), "");
+        return ScheduleStatus.NEW.succeeded(time(slot), time(slot), time(slot).plusSeconds(2), "");
     }
 
-    private static Schedule hourly(ScheduleStatus standing) {
-        return hourly(standing, SchedulePause.NONE);
+    private static Schedule hourly(ScheduleStatus status) {
+        return hourly(status, SchedulePause.NONE);
     }
 
-    private static Schedule hourly(ScheduleStatus standing, SchedulePause order) {
-        return hourly(CREATED, standing, order);
+    private static Schedule hourly(ScheduleStatus status, SchedulePause order) {
+        return hourly(CREATED, status, order);
     }
 
-    private static Schedule hourly(Instant created, ScheduleStatus standing, SchedulePause order) {
+    private static Schedule hourly(Instant created, ScheduleStatus status, SchedulePause order) {
         return new Schedule(
                 JobType.SNAPSHOT,
                 new CronSchedule(Cron.parse("0 * * * *"), ZoneId.of("UTC")),
                 created,
-                standing,
+                status,
                 order);
     }
 

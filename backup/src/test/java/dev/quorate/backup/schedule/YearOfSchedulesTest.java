@@ -63,8 +63,8 @@ class YearOfSchedulesTest {
             return new Outage(Instant.parse(from), Instant.parse(to));
         }
 
-        boolean covers(Instant moment) {
-            return !moment.isBefore(from) && moment.isBefore(to);
+        boolean covers(Instant time) {
+            return !time.isBefore(from) && time.isBefore(to);
         }
     }
 
@@ -141,7 +141,7 @@ class YearOfSchedulesTest {
                 throw new Killed();
             }
             now = now.plus(TAKES);
-            return Outcome.well("stored");
+            return Outcome.succeeded("stored");
         }
 
         private static OperatorException problem(Failure failure, ErrorCode code) {
@@ -173,15 +173,15 @@ class YearOfSchedulesTest {
             if (slot.equals(Instant.parse("2026-06-01T00:30:00Z"))) {
                 expected.add(done(slot, Reason.INTERRUPTED, slot.plusSeconds(9)));
             } else if (quorum.covers(slot)) {
-                expected.add(run(slot, Reason.ON_TIME, slot, "deferred", "NO_QUORUM"));
-                expected.add(done(slot, Reason.PUT_OFF, quorum.to()));
+                expected.add(run(slot, Reason.SCHEDULED, slot, "deferred", "NO_QUORUM"));
+                expected.add(done(slot, Reason.DEFERRED, quorum.to()));
             } else if (missed.isPresent()) {
                 if (slot.equals(latest(slots, missed.get().to()))) {
-                    expected.add(done(slot, Reason.MADE_UP, missed.get().to()));
+                    expected.add(done(slot, Reason.CATCH_UP, missed.get().to()));
                 }
             } else if (!store.covers(slot)) {
-                expected.add(done(slot, Reason.ON_TIME, slot));
-            } else if (expected.getLast().reason().equals(Reason.ON_TIME.text())) {
+                expected.add(done(slot, Reason.SCHEDULED, slot));
+            } else if (expected.getLast().reason().equals(Reason.SCHEDULED.text())) {
                 expected.addAll(without(store, slot, slots));
             }
         }
@@ -206,9 +206,9 @@ class YearOfSchedulesTest {
                     .singleElement()
                     .satisfies(run -> {
                         assertThat(run.result()).isEqualTo("failed");
-                        assertThat(run.note()).isEqualTo("unexpected error");
+                        assertThat(run.message()).isEqualTo("unexpected error");
                     });
-            assertThat(records.standing(JobType.SNAPSHOT).failures()).isEqualTo(1);
+            assertThat(records.status(JobType.SNAPSHOT).failures()).isEqualTo(1);
         }
     }
 
@@ -217,13 +217,13 @@ class YearOfSchedulesTest {
         var now = START.plus(Duration.ofDays(1));
         try (var cluster = opened(now)) {
             var records = new ScheduleRecords(cluster.state());
-            Job work = _ -> Outcome.well("stored");
+            Job work = _ -> Outcome.succeeded("stored");
             var runner = new ScheduleRunner(cluster, JobType.SNAPSHOT, work, "daemon", () -> now);
 
             try (var _ = cluster.state().locks().takeYielding(Role.BACKUP, "a backup", "another")) {
                 assertThat(runner.runIfDue()).isEmpty();
                 assertThat(records.runs()).isEmpty();
-                assertThat(records.standing(JobType.SNAPSHOT)).isEqualTo(ScheduleStatus.NEW);
+                assertThat(records.status(JobType.SNAPSHOT)).isEqualTo(ScheduleStatus.NEW);
             }
 
             assertThat(runner.runIfDue()).isPresent();
@@ -237,7 +237,7 @@ class YearOfSchedulesTest {
     void snapshotDoesNotWaitForVerification() throws Exception {
         var now = START.plus(Duration.ofDays(1));
         try (var cluster = opened(now)) {
-            Job work = _ -> Outcome.well("stored");
+            Job work = _ -> Outcome.succeeded("stored");
             var runner = new ScheduleRunner(cluster, JobType.SNAPSHOT, work, "daemon", () -> now);
 
             try (var _ =
@@ -280,8 +280,8 @@ class YearOfSchedulesTest {
                                 .filter(slot -> slot.equals(missed) || !summer.covers(slot))
                                 .toList());
         assertThat(runs)
-                .filteredOn(run -> !run.begunAt().equals(run.slot()))
-                .extracting(JobRun::begunAt)
+                .filteredOn(run -> !run.startedAt().equals(run.slot()))
+                .extracting(JobRun::startedAt)
                 .containsExactly(summer.to());
     }
 
@@ -331,7 +331,7 @@ class YearOfSchedulesTest {
             runs.add(
                     run(
                             latest(slots, at),
-                            at.equals(first) ? Reason.ON_TIME : Reason.RETRY,
+                            at.equals(first) ? Reason.SCHEDULED : Reason.RETRY,
                             at,
                             "failed",
                             "STORE_UNREACHABLE"));

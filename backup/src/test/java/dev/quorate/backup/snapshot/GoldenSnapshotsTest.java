@@ -22,7 +22,7 @@ final class GoldenSnapshotsTest {
         var golden = new GoldenSnapshot(name);
         var expected = golden.properties();
 
-        var report = Reading.sound(golden.unpack(directory));
+        var report = SnapshotChecks.intact(golden.unpack(directory));
 
         assertThat(report.revision()).isEqualTo(Long.parseLong(expected.getProperty("revision")));
         assertThat(report.compactRevision())
@@ -55,7 +55,7 @@ final class GoldenSnapshotsTest {
                         .isInstanceOfSatisfying(
                                 HashKv.Hash.class,
                                 hash ->
-                                        assertThat(hash.agreesWith(sample.answer()))
+                                        assertThat(hash.matches(sample.answer()))
                                                 .as("%s", sample)
                                                 .isTrue());
             }

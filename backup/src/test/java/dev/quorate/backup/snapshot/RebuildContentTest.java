@@ -223,7 +223,7 @@ final class RebuildContentTest {
             }
 
             @Override
-            public LongStream living() {
+            public LongStream liveLeases() {
                 return LongStream.of(living);
             }
         };
@@ -280,7 +280,7 @@ final class RebuildContentTest {
         var target = directory.resolve("rebuilt.db");
         Files.deleteIfExists(target);
         var rebuilt = plan.writeTo(target);
-        assertThat(Reading.sound(target)).isEqualTo(rebuilt.report());
+        assertThat(SnapshotChecks.intact(target)).isEqualTo(rebuilt.report());
         return rebuilt;
     }
 

@@ -96,7 +96,7 @@ public final class SnapshotBytes {
     }
 
     /// Recomputes the checksums of both meta pages.
-    public SnapshotBytes sealMeta() {
+    public SnapshotBytes fixMetaChecksums() {
         for (int page = 0; page < 2; page++) {
             int offset = page * pageBytes;
             setLong(offset + 72, metaChecksum(buffer(), offset));
@@ -105,7 +105,7 @@ public final class SnapshotBytes {
     }
 
     /// Recomputes the trailer, so that only the structure checks can detect corruption.
-    public SnapshotBytes sealTrailer() {
+    public SnapshotBytes fixTrailer() {
         return resize(bytes.length - 32).appendTrailer();
     }
 

@@ -102,7 +102,7 @@ final class SnapshotStateTest {
 
     @Test
     void readsEmptyStore() throws Exception {
-        var report = Reading.sound(SnapshotBuilder.empty().build().write(directory));
+        var report = SnapshotChecks.intact(SnapshotBuilder.empty().build().write(directory));
 
         assertThat(report.revision()).isEqualTo(1);
         assertThat(report.keys()).isZero();
@@ -113,7 +113,7 @@ final class SnapshotStateTest {
     void usesCompactRevisionAboveLastEntryAsRevision() throws Exception {
         var file = SnapshotBuilder.small().compacted(18, 18).build().write(directory);
 
-        assertThat(Reading.sound(file).revision()).isEqualTo(18);
+        assertThat(SnapshotChecks.intact(file).revision()).isEqualTo(18);
         try (var snapshot = SnapshotFile.open(file)) {
             assertThat(snapshot.revision()).isEqualTo(18);
         }
@@ -169,7 +169,7 @@ final class SnapshotStateTest {
     }
 
     private void refuses(SnapshotBuilder builder) throws Exception {
-        assertThat(Reading.kinds(builder.build().write(directory)))
+        assertThat(SnapshotChecks.kinds(builder.build().write(directory)))
                 .containsExactly(Kind.RECORD_INVALID);
     }
 }

@@ -131,7 +131,7 @@ final class WrongMergeTest {
             builder.record("key", name, changes.get(i).encoded(), 0);
         }
 
-        assertThat(Reading.kinds(builder.build().write(directory)))
+        assertThat(SnapshotChecks.kinds(builder.build().write(directory)))
                 .containsExactly(Corruption.Kind.KEY_VALUE_INVALID);
     }
 
@@ -148,7 +148,7 @@ final class WrongMergeTest {
                     0);
         }
 
-        assertThat(Reading.kinds(builder.build().write(directory)))
+        assertThat(SnapshotChecks.kinds(builder.build().write(directory)))
                 .containsExactly(Corruption.Kind.KEY_VALUE_INVALID);
     }
 
@@ -202,9 +202,9 @@ final class WrongMergeTest {
         try (var file = open(builder())) {
             var hashes = List.of(file.hashKv(0, -1), file.hashKv(0, history.revision() / 2));
             return switch (file.verify(TrailerRule.REQUIRED)) {
-                case SnapshotVerdict.Sound(var report) ->
+                case SnapshotVerdict.Intact(var report) ->
                         new Written(List.of(), report.warnings(), hashes);
-                case SnapshotVerdict.Unsound(var findings) ->
+                case SnapshotVerdict.Corrupt(var findings) ->
                         new Written(findings, List.of(), hashes);
             };
         }

@@ -43,20 +43,20 @@ class ArchiveEndTest {
     void detectsWhetherSnapshotContinuesArchive(int seed) throws Exception {
         var cluster = written(new SmallEtcd(new Random(seed)), 20);
         var end = archived(cluster);
-        var setBack = written(cluster.fork(15, new Random(seed + 100)), 20);
+        var rolledBack = written(cluster.fork(15, new Random(seed + 100)), 20);
 
         assertThat(contradicted(end, written(cluster, 15))).isFalse();
-        assertThat(contradicted(end, setBack)).isTrue();
+        assertThat(contradicted(end, rolledBack)).isTrue();
     }
 
     @Test
     void snapshotCompactedPastRevisionDoesNotContradict() throws Exception {
         var cluster = written(new SmallEtcd(new Random(1)), 20);
         var end = archived(cluster);
-        var setBack = written(cluster.fork(15, new Random(2)), 20);
-        setBack.compact(end.last().revision());
+        var rolledBack = written(cluster.fork(15, new Random(2)), 20);
+        rolledBack.compact(end.last().revision());
 
-        assertThat(contradicted(end, setBack)).isFalse();
+        assertThat(contradicted(end, rolledBack)).isFalse();
     }
 
     private static SmallEtcd written(SmallEtcd cluster, int times) {
@@ -83,10 +83,8 @@ class ArchiveEndTest {
             }
             endRevision(tail);
             log.publish(
-                    tail.seal(
-                            root,
-                            new ActiveSegment.Surroundings(AuthState.UNKNOWN, List.of()),
-                            KEY));
+                    tail.finish(
+                            root, new ActiveSegment.FooterData(AuthState.UNKNOWN, List.of()), KEY));
             return ArchiveEnd.of(
                             log,
                             log.newest(LINEAGE).orElseThrow(),
@@ -105,7 +103,7 @@ class ArchiveEndTest {
     private boolean contradicted(ArchiveEnd end, SmallEtcd cluster) throws Exception {
         var file = Files.write(root.resolve("snapshot.db"), cluster.snapshot());
         try (var snapshot = SnapshotFile.open(file)) {
-            var verified = (SnapshotVerdict.Sound) snapshot.verify(TrailerRule.REQUIRED);
+            var verified = (SnapshotVerdict.Intact) snapshot.verify(TrailerRule.REQUIRED);
             return end.contradictedBy(snapshot, verified.report());
         }
     }

@@ -13,7 +13,7 @@ class ArchiverHeartbeatTest {
     private static final Instant NOON = Instant.parse("2026-01-02T12:00:00Z");
 
     /// Returns a heartbeat with a PID that does not exist here.
-    private static ArchiverHeartbeat note(String namespace) {
+    private static ArchiverHeartbeat heartbeat(String namespace) {
         return new ArchiverHeartbeat(
                 1,
                 NOON,
@@ -33,7 +33,7 @@ class ArchiverHeartbeatTest {
 
     @Test
     void archiverInAnotherPidNamespaceIsRunningWhileHeartbeatIsFresh() {
-        var outside = note("pid:[1]");
+        var outside = heartbeat("pid:[1]");
 
         assertThat(outside.running(NOON.plusSeconds(5))).isTrue();
         assertThat(outside.running(NOON.plusSeconds(15))).isFalse();
@@ -41,6 +41,6 @@ class ArchiverHeartbeatTest {
 
     @Test
     void exitedArchiverIsNotRunning() {
-        assertThat(note(ProcessStart.namespace()).running(NOON)).isFalse();
+        assertThat(heartbeat(ProcessStart.namespace()).running(NOON)).isFalse();
     }
 }

@@ -28,7 +28,7 @@ class ChainKeysTest {
     void reusesKeyAfterRestart() throws Exception {
         var first = of(ONE);
 
-        assertThat(first.any()).isTrue();
+        assertThat(first.enabled()).isTrue();
         assertThat(of(ONE)).isEqualTo(first);
         assertThat(of(new AgeRecipients(List.of("age1two", "age1one"))).key())
                 .isEqualTo(first.key());

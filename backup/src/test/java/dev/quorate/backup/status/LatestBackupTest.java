@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.OperatorException;
-import dev.quorate.backup.capture.DataLossHeuristics.Figures;
+import dev.quorate.backup.capture.DataLossHeuristics.SnapshotStats;
 import dev.quorate.backup.capture.DataLossHeuristicsTest;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.file.FileClusterState;
@@ -41,7 +41,7 @@ class LatestBackupTest {
     private LatestBackup take(StoreAddress store, long revision, String... suspicions)
             throws IOException {
         var home = new FileClusterState(directory);
-        var figures = new Figures(START.plusSeconds(revision), revision, 100);
+        var figures = new SnapshotStats(START.plusSeconds(revision), revision, 100);
         LatestBackup.write(
                 home,
                 DataLossHeuristicsTest.manifest(figures, List.of(suspicions)),
@@ -55,21 +55,21 @@ class LatestBackupTest {
     @Test
     void suspectBackupsDoNotDisplaceLastGoodOne() throws Exception {
         var good = take(10);
-        assertThat(good.choosable()).contains(good);
+        assertThat(good.selectable()).contains(good);
 
         take(20, "keys are gone");
         var suspect = take(30, "keys are gone");
 
         assertThat(suspect.revision()).isEqualTo(30);
-        assertThat(suspect.choosable()).contains(good);
+        assertThat(suspect.selectable()).contains(good);
 
         var next = take(40);
-        assertThat(next.choosable()).contains(next);
+        assertThat(next.selectable()).contains(next);
     }
 
     @Test
     void selectsNoneIfAllAreSuspect() throws Exception {
-        assertThat(take(10, "a member has raised the alarm CORRUPT").choosable()).isEmpty();
+        assertThat(take(10, "a member has raised the alarm CORRUPT").selectable()).isEmpty();
     }
 
     /// A one-off backup to another store must not disable the checks for an unmounted disk or a

@@ -3,7 +3,7 @@ package dev.quorate.backup.status;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import dev.quorate.backup.capture.DataLossHeuristics.Figures;
+import dev.quorate.backup.capture.DataLossHeuristics.SnapshotStats;
 import dev.quorate.backup.capture.DataLossHeuristicsTest;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
@@ -12,8 +12,8 @@ import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.status.RepositorySummary.LevelSummary;
 import dev.quorate.backup.status.RepositorySummary.Newest;
-import dev.quorate.backup.status.RepositorySummary.Proven;
 import dev.quorate.certs.SigningKey;
 
 import org.junit.jupiter.api.Test;
@@ -27,13 +27,13 @@ import java.util.Optional;
 class RepositorySummaryTest {
     private static final SigningKey OURS = SigningKey.create();
     private static final Manifest MANIFEST =
-            DataLossHeuristicsTest.manifest(new Figures(day(0), 100, 10), List.of());
+            DataLossHeuristicsTest.manifest(new SnapshotStats(day(0), 100, 10), List.of());
 
     private static Instant day(int day) {
         return Instant.parse("2026-03-01T00:00:00Z").plus(Duration.ofDays(day));
     }
 
-    private static VerificationRecord proof(VerificationLevel level, int day) {
+    private static VerificationRecord verification(VerificationLevel level, int day) {
         return new VerificationRecord(
                 MANIFEST.id(),
                 MANIFEST.lineage(),
@@ -44,12 +44,12 @@ class RepositorySummaryTest {
                 day(day));
     }
 
-    private static Backup backup(SigningKey signer, VerificationRecord... proofs) {
+    private static Backup backup(SigningKey signer, VerificationRecord... verifications) {
         var signing = new SignatureStatus.Signed(signer.verifyingKey());
-        return new Backup(MANIFEST, signing, List.of(proofs), false, true);
+        return new Backup(MANIFEST, signing, List.of(verifications), false, true);
     }
 
-    private static RepositorySummary survey(Backup... backups) {
+    private static RepositorySummary summary(Backup... backups) {
         return RepositorySummary.of(
                 new Catalog("dev", List.of(backups), List.of(), List.of()),
                 new LogCatalog("dev", List.of(), List.of(), List.of()),
@@ -61,43 +61,43 @@ class RepositorySummaryTest {
 
     @Test
     void weakerVerificationDoesNotRefreshDrillTime() {
-        var survey =
-                survey(
+        var summary =
+                summary(
                         backup(
                                 OURS,
-                                proof(VerificationLevel.RESTORED, 1),
-                                proof(VerificationLevel.HASHKV, 2),
-                                proof(VerificationLevel.STRUCTURE, 60)));
+                                verification(VerificationLevel.RESTORED, 1),
+                                verification(VerificationLevel.HASHKV, 2),
+                                verification(VerificationLevel.STRUCTURE, 60)));
 
-        assertThat(survey.levels())
-                .extracting(Proven::level, Proven::verifiedAt)
+        assertThat(summary.levels())
+                .extracting(LevelSummary::level, LevelSummary::verifiedAt)
                 .containsExactly(
                         tuple("checksum", day(60)),
                         tuple("structure", day(60)),
                         tuple("hashkv", day(2)),
                         tuple("restored", day(1)));
-        assertThat(survey.newest()).get().extracting(Newest::verifiedAt).isEqualTo(day(1));
+        assertThat(summary.newest()).get().extracting(Newest::verifiedAt).isEqualTo(day(1));
     }
 
     /// Otherwise it would hide, until that date, that backups have stopped.
     @Test
     void backupDatedInFutureIsNotNewest() {
-        var later = DataLossHeuristicsTest.manifest(new Figures(day(200), 90, 10), List.of());
+        var later = DataLossHeuristicsTest.manifest(new SnapshotStats(day(200), 90, 10), List.of());
         var signing = new SignatureStatus.Signed(OURS.verifyingKey());
         var ahead = new Backup(later, signing, List.of(), false, true);
 
-        assertThat(survey(ahead, backup(OURS)).newest())
+        assertThat(summary(ahead, backup(OURS)).newest())
                 .get()
                 .extracting(Newest::id)
                 .isEqualTo(MANIFEST.id().toString());
-        assertThat(survey(ahead).newest()).isPresent();
+        assertThat(summary(ahead).newest()).isPresent();
     }
 
     @Test
     void excludesUntrustedBackupsFromSize() {
         var planted = backup(SigningKey.create());
 
-        assertThat(survey(backup(OURS), planted).storedBytes())
+        assertThat(summary(backup(OURS), planted).storedBytes())
                 .isEqualTo(MANIFEST.stored().bytes());
     }
 }

@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 /// A minimal fake S3 server on the loopback interface.
 public final class LocalS3 {
     /// The listing of an empty bucket.
-    public static final String NOTHING =
+    public static final String EMPTY_LISTING =
             """
             <?xml version="1.0" encoding="UTF-8"?>
             <ListBucketResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/">

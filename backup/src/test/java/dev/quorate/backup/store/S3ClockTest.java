@@ -62,10 +62,10 @@ class S3ClockTest {
                                     "HTTP/1.1 200 OK",
                                     "Date: " + date,
                                     "Content-Type: application/xml",
-                                    "Content-Length: " + LocalS3.NOTHING.length(),
+                                    "Content-Length: " + LocalS3.EMPTY_LISTING.length(),
                                     "Connection: close",
                                     "",
-                                    LocalS3.NOTHING);
+                                    LocalS3.EMPTY_LISTING);
                     socket.getOutputStream().write(answer.getBytes(UTF_8));
                 }
             }

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.github.luben.zstd.ZstdOutputStream;
 
 import dev.quorate.backup.repository.Stores;
-import dev.quorate.backup.store.PutResult.AlreadyThere;
+import dev.quorate.backup.store.PutResult.AlreadyExists;
 import dev.quorate.backup.store.PutResult.Stored;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -134,8 +134,8 @@ public interface StoreContract {
             var longer = store.put(key, ObjectSource.of(Sample.bytes(3, length + 1)), IF_ABSENT);
 
             var existing = store.find(key).orElseThrow();
-            assertThat(sameLength).isEqualTo(new AlreadyThere(existing));
-            assertThat(longer).isEqualTo(new AlreadyThere(existing));
+            assertThat(sameLength).isEqualTo(new AlreadyExists(existing));
+            assertThat(longer).isEqualTo(new AlreadyExists(existing));
             assertThat(read(store, key)).isEqualTo(first);
         }
     }
@@ -440,7 +440,7 @@ public interface StoreContract {
             store.put(new ObjectKey("prod/a"), ObjectSource.of(new byte[] {7}), IF_ABSENT);
             store.put(new ObjectKey("prod/b"), ObjectSource.of(new byte[2 * PART]), IF_ABSENT);
 
-            assertThat(store.capabilities().caveats()).isEmpty();
+            assertThat(store.capabilities().warnings()).isEmpty();
             assertThat(keys(store, "")).containsExactly("prod/a", "prod/b");
         }
     }

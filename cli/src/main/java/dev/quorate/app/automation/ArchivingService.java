@@ -4,7 +4,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.backup.archiver.ArchiveSettings;
 import dev.quorate.backup.archiver.ClusterArchiver;
-import dev.quorate.backup.archiver.ClusterArchiver.Place;
+import dev.quorate.backup.archiver.ClusterArchiver.Context;
 import dev.quorate.backup.archiver.SpoolBacklog;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.ArchiverStatus;
@@ -67,11 +67,11 @@ public record ArchivingService(
         var opened = false;
         try {
             var place =
-                    new Place(
+                    new Context(
                             store.store(),
                             store.address(),
                             automation.jobs().toolVersion(),
-                            ClusterReconciler.PERSON,
+                            ClusterReconciler.USER,
                             automation.watch()::check,
                             automation.clock());
             var archiver =
@@ -139,13 +139,13 @@ public record ArchivingService(
     /// to the next cluster of the same name, and segments alone cannot be restored.
     private static boolean ownsRepository(Cluster cluster, ClusterStore store) throws IOException {
         var key = cluster.pki().signer().verifyingKey();
-        return store.backups().namedSigner().filter(key::equals).isPresent();
+        return store.repository().namedSigner().filter(key::equals).isPresent();
     }
 
     /// Refreshes the repository summary in the state directory. Failures are only logged.
     public void scanRepository(Cluster cluster) throws InterruptedException {
         try {
-            automation.jobs().survey().make(cluster);
+            automation.jobs().scanner().scan(cluster);
         } catch (OperatorException | IOException e) {
             LOG.atDebug().log("cannot scan the repository of {}", state.name(), e);
         }
@@ -159,7 +159,7 @@ public record ArchivingService(
     /// Publishes why no archiver is running.
     public void recordFailure(String problem) {
         try {
-            ArchiverHeartbeat.trouble(state, problem, automation.clock().instant());
+            ArchiverHeartbeat.writeFailure(state, problem, automation.clock().instant());
         } catch (IOException e) {
             LOG.debug("cannot record the archiver's failure", e);
         }

@@ -30,7 +30,7 @@ import java.util.Optional;
 /// @param watch checked before each change, so that a daemon that lost its lock changes nothing
 public record AutomationService(
         StateDirectory directory,
-        ClusterReconciler.Watch watch,
+        ClusterReconciler.Supervisor watch,
         DaemonJobs jobs,
         InstantSource clock) {
     private static final Logger LOG = LoggerFactory.getLogger(AutomationService.class);
@@ -46,18 +46,18 @@ public record AutomationService(
             throws IOException {
         var cluster = open(state);
         return new ReconcileSession(
-                ClusterReconciler.over(
+                ClusterReconciler.create(
                         cluster.context(),
                         new ClusterWatch(watch, jobs, cluster, listener),
                         binaries));
     }
 
     private record ClusterWatch(
-            ClusterReconciler.Watch daemon,
+            ClusterReconciler.Supervisor daemon,
             DaemonJobs jobs,
             Cluster cluster,
             ReconcileListener listener)
-            implements ClusterReconciler.Watch {
+            implements ClusterReconciler.Supervisor {
         @Override
         public void check() throws IOException {
             daemon.check();
@@ -74,14 +74,14 @@ public record AutomationService(
         }
 
         @Override
-        public String kept() throws IOException {
-            return jobs.kept().of(cluster);
+        public String recoveryPoint() throws IOException {
+            return jobs.restorable().of(cluster);
         }
     }
 
     /// Returns a job's schedule, or empty if the job is not to run for this cluster.
     public Optional<Schedule> schedule(FileClusterState state, JobType type) throws IOException {
-        if (!jobs.works().containsKey(type) || state.record().state() != State.ACTIVE) {
+        if (!jobs.jobs().containsKey(type) || state.record().state() != State.ACTIVE) {
             return Optional.empty();
         }
         try (var cluster = open(state)) {
@@ -91,12 +91,11 @@ public record AutomationService(
 
     /// Runs a job if it is due, logs the result and rescans the repository.
     public void runIfDue(Cluster cluster, JobType type) throws IOException, InterruptedException {
-        var job = jobs.works().get(type);
+        var job = jobs.jobs().get(type);
         if (job == null) {
             return;
         }
-        var due =
-                new ScheduleRunner(cluster, type, job, ClusterReconciler.PERSON, clock).runIfDue();
+        var due = new ScheduleRunner(cluster, type, job, ClusterReconciler.USER, clock).runIfDue();
         if (due.isEmpty()) {
             return;
         }
@@ -107,10 +106,10 @@ public record AutomationService(
                 .addKeyValue("job", run.kind())
                 .addKeyValue("scheduled", run.slot())
                 .addKeyValue("reason", run.reason())
-                .log("job {}: {}", run.result(), run.note());
+                .log("job {}: {}", run.result(), run.message());
         if (succeeded || run.result().equals(JobRun.WARNING)) {
             try {
-                jobs.survey().make(cluster);
+                jobs.scanner().scan(cluster);
             } catch (OperatorException | IOException e) {
                 LOG.atWarn()
                         .addKeyValue("cluster", cluster.name())
@@ -123,9 +122,9 @@ public record AutomationService(
     /// logged.
     public void renewCertificates(FileClusterState state) throws InterruptedException {
         try (var cluster = open(state)) {
-            if (cluster.record().state() == State.ACTIVE && state.orders().pause().isEmpty()) {
+            if (cluster.record().state() == State.ACTIVE && state.suspensions().pause().isEmpty()) {
                 watch.check();
-                jobs.renewals().renew(cluster);
+                jobs.renewer().renew(cluster);
             }
         } catch (OperatorException e) {
             if (e.failure() != Failure.BUSY) {
@@ -146,8 +145,8 @@ public record AutomationService(
     public StoreProbeResult probeStore(FileClusterState state) {
         try (var cluster = open(state);
                 var store = ClusterStore.open(directory, cluster)) {
-            store.backups()
-                    .refuseOthers(cluster.record().uid(), cluster.pki().signer().verifyingKey());
+            store.repository()
+                    .requireOwner(cluster.record().uid(), cluster.pki().signer().verifyingKey());
             return new StoreProbeResult(true, store.store().clockAhead());
         } catch (OperatorException | IOException e) {
             LOG.atDebug().log("cannot reach the backup store of {}", state.name(), e);
@@ -169,11 +168,11 @@ public record AutomationService(
 
     private void rotateLogs(FileClusterState state) {
         try {
-            var spec = new SpecReader(directory.store()).readOwn(state.specFile()).orThrow();
+            var spec = new SpecReader(directory.store()).readStored(state.specFile()).orThrow();
             var machine = new LocalHost(directory.root(), clock);
             for (var host : spec.hosts()) {
                 watch.check();
-                machine.shortenLog(host);
+                machine.rotateLog(host);
             }
         } catch (IOException | RuntimeException e) {
             LOG.atWarn()

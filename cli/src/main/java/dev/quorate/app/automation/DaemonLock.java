@@ -21,9 +21,11 @@ public final class DaemonLock implements AutoCloseable {
     ///
     /// @throws dev.quorate.OperatorException with `Failure.BUSY` if another daemon is active
     public static DaemonLock acquire(StateDirectory directory) throws IOException {
-        var takenOver = directory.watch().predecessor(Role.LEADER).isPresent();
+        var takenOver = directory.daemonLocks().predecessor(Role.LEADER).isPresent();
         return new DaemonLock(
-                directory.watch().takeYielding(Role.LEADER, "daemon run", ClusterReconciler.PERSON),
+                directory
+                        .daemonLocks()
+                        .takeYielding(Role.LEADER, "daemon run", ClusterReconciler.USER),
                 takenOver);
     }
 

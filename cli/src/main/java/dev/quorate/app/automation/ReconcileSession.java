@@ -21,7 +21,7 @@ public final class ReconcileSession implements AutoCloseable {
 
     /// Records the error of a failed pass as the daemon's current decision.
     public void recordFailure(OperatorException error) throws IOException {
-        reconciler.say(error);
+        reconciler.report(error);
     }
 
     @Override

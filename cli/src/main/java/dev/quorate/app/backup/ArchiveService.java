@@ -53,7 +53,7 @@ public record ArchiveService(AppContext app, BackupScope scope) {
             @JsonIgnore Instant reportedAt) {
         boolean following() {
             return running
-                    && state.equals(ArchiverStatus.State.FOLLOWING.text())
+                    && state.equals(ArchiverStatus.State.STREAMING.text())
                     && archivedRevision > 0;
         }
     }
@@ -71,7 +71,7 @@ public record ArchiveService(AppContext app, BackupScope scope) {
 
     public Status status() throws IOException, InterruptedException {
         // The archive is read before the cluster, so a lower cluster revision means a rollback.
-        var log = scope.log().catalogue();
+        var log = scope.log().catalog();
         var now = app.clock().instant();
         var archiver = Optional.<Archiver>empty();
         var view = Optional.<ClusterView>empty();
@@ -83,7 +83,7 @@ public record ArchiveService(AppContext app, BackupScope scope) {
             spool = SpoolState.of(cluster.state());
         }
         var following =
-                scope.ownStore()
+                scope.isConfiguredStore()
                         ? archiver.filter(Archiver::following)
                         : Optional.<Archiver>empty();
         var newest = log.newest();
@@ -113,8 +113,8 @@ public record ArchiveService(AppContext app, BackupScope scope) {
                 rolledBack,
                 archived.isPresent()
                         && !rolledBack
-                        && log.missed().isEmpty()
-                        && log.alarming().isEmpty());
+                        && log.unintendedGaps().isEmpty()
+                        && log.problems().isEmpty());
     }
 
     private static Archiver archiver(ArchiverHeartbeat beat, Instant now) {

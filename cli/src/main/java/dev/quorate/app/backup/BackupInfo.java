@@ -53,11 +53,11 @@ public record BackupInfo(
     public static BackupInfo of(Backup backup, BackupScope scope) {
         var manifest = backup.manifest();
         var signer =
-                switch (backup.signing()) {
+                switch (backup.signatureStatus()) {
                     case SignatureStatus.Signed(var key) ->
-                            scope.trusted().filter(key::equals).isPresent() ? OWN : "other";
+                            scope.trustedKey().filter(key::equals).isPresent() ? OWN : "other";
                     case SignatureStatus.Unsigned _ -> "none";
-                    case SignatureStatus.Forged _ -> "forged";
+                    case SignatureStatus.Invalid _ -> "forged";
                 };
         return new BackupInfo(
                 backup.id().toString(),
@@ -75,18 +75,19 @@ public record BackupInfo(
                 manifest.keys(),
                 new Verification(
                         backup.level().text(),
-                        backup.provenAt(backup.level()),
+                        backup.verifiedAt(backup.level()),
                         backup.evidence().map(VerificationEvidence::fields)),
                 backup.held(),
-                scope.address() + "/" + scope.backups().location(manifest),
+                scope.address() + "/" + scope.repository().location(manifest),
                 manifest.clusterId(),
                 manifest.clusterUid(),
                 manifest.source().barrierRevision(),
                 manifest.hashKv(),
                 manifest.stored().sha256(),
-                manifest.seal().map(encryption -> new Encryption("age", encryption.recipients())),
+                manifest.encryption()
+                        .map(encryption -> new Encryption("age", encryption.recipients())),
                 signer,
-                backup.signing() instanceof SignatureStatus.Signed(var key)
+                backup.signatureStatus() instanceof SignatureStatus.Signed(var key)
                         ? Optional.of(key.fingerprint())
                         : Optional.empty(),
                 manifest.suspicions(),

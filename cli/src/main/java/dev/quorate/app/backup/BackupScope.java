@@ -39,23 +39,23 @@ import java.util.Optional;
 /// only in the store.
 ///
 /// @param cluster empty if the cluster is not in the state directory
-/// @param trusted the key that signatures are checked against: the cluster's own or, for an unknown
-///   cluster, the key in the store's `cluster.json`; empty if there is neither
+/// @param trustedKey the key that signatures are checked against: the cluster's own or, for an
+///   unknown cluster, the key in the store's `cluster.json`; empty if there is neither
 /// @param identities the age identities that decrypt backups
 public record BackupScope(
         StoreAddress address,
         BackupStore store,
-        BackupRepository backups,
+        BackupRepository repository,
         Optional<Cluster> cluster,
-        Optional<VerifyingKey> trusted,
-        StateDirectory home,
+        Optional<VerifyingKey> trustedKey,
+        StateDirectory stateDirectory,
         AgeIdentities identities)
         implements AutoCloseable {
     /// Opens the repository of a cluster that must be in the state directory.
     ///
     /// @param store overrides the store in the spec
-    public static BackupScope required(AppContext app, String name, Optional<StoreAddress> store)
-            throws IOException {
+    public static BackupScope openForWriting(
+            AppContext app, String name, Optional<StoreAddress> store) throws IOException {
         return at(app.stateDirectory(), app.open(name), store);
     }
 
@@ -63,19 +63,20 @@ public record BackupScope(
     ///
     /// @param name null for the only cluster in the state directory
     /// @param store overrides the store in the spec
-    public static BackupScope named(
+    public static BackupScope openForReading(
             AppContext app, @Nullable String name, Optional<StoreAddress> store)
             throws IOException {
-        var home = app.stateDirectory();
-        if (name == null || home.cluster(label(name)).isPresent()) {
-            return at(home, app.clusters().withBackups(app.open(name)), store);
+        var stateDirectory = app.stateDirectory();
+        if (name == null || stateDirectory.cluster(label(name)).isPresent()) {
+            return at(stateDirectory, app.clusters().withBackups(app.open(name)), store);
         }
-        return stored(home, name, store);
+        return openStoreOnly(stateDirectory, name, store);
     }
 
     /// Opens the repository in the cluster's configured store.
-    public static BackupScope own(StateDirectory home, Cluster cluster) throws IOException {
-        return at(home, cluster, Optional.empty());
+    public static BackupScope openConfigured(StateDirectory stateDirectory, Cluster cluster)
+            throws IOException {
+        return at(stateDirectory, cluster, Optional.empty());
     }
 
     private static String label(String name) {
@@ -93,53 +94,64 @@ public record BackupScope(
     }
 
     private static BackupScope at(
-            StateDirectory home, Cluster cluster, Optional<StoreAddress> given) throws IOException {
+            StateDirectory stateDirectory, Cluster cluster, Optional<StoreAddress> given)
+            throws IOException {
         var opened =
-                ClusterStore.open(home, cluster, given.orElseGet(() -> address(home, cluster)));
+                ClusterStore.open(
+                        stateDirectory,
+                        cluster,
+                        given.orElseGet(() -> address(stateDirectory, cluster)));
         return new BackupScope(
                 opened.address(),
                 opened.store(),
-                opened.backups(),
+                opened.repository(),
                 Optional.of(cluster),
                 Optional.of(cluster.pki().signer().verifyingKey()),
-                home,
+                stateDirectory,
                 AgeIdentities.NONE);
     }
 
-    private static StoreAddress address(StateDirectory home, Cluster cluster) {
+    private static StoreAddress address(StateDirectory stateDirectory, Cluster cluster) {
         try {
-            return ClusterStore.address(home, cluster);
+            return ClusterStore.address(stateDirectory, cluster);
         } catch (IOException unreadable) {
             throw new UncheckedIOException(unreadable);
         }
     }
 
-    private static BackupScope stored(
-            StateDirectory home, String name, Optional<StoreAddress> given) throws IOException {
-        if (given.isEmpty() && !Files.isDirectory(home.store())) {
-            throw unknown(home, name, given);
+    private static BackupScope openStoreOnly(
+            StateDirectory stateDirectory, String name, Optional<StoreAddress> given)
+            throws IOException {
+        if (given.isEmpty() && !Files.isDirectory(stateDirectory.store())) {
+            throw unknown(stateDirectory, name, given);
         }
-        var address = given.orElse(new StoreAddress.Directory(home.store()));
+        var address = given.orElse(new StoreAddress.Directory(stateDirectory.store()));
         var store = Stores.open(address);
-        var backups = BackupRepository.open(store, name);
-        var signer = backups.namedSigner();
-        if (signer.isEmpty() && backups.catalogue().backups().isEmpty()) {
+        var repository = BackupRepository.open(store, name);
+        var signer = repository.namedSigner();
+        if (signer.isEmpty() && repository.catalog().backups().isEmpty()) {
             store.close();
-            throw unknown(home, name, given);
+            throw unknown(stateDirectory, name, given);
         }
         return new BackupScope(
-                address, store, backups, Optional.empty(), signer, home, AgeIdentities.NONE);
+                address,
+                store,
+                repository,
+                Optional.empty(),
+                signer,
+                stateDirectory,
+                AgeIdentities.NONE);
     }
 
     private static OperatorException unknown(
-            StateDirectory home, String name, Optional<StoreAddress> given) {
+            StateDirectory stateDirectory, String name, Optional<StoreAddress> given) {
         return new OperatorException(
                 Failure.NOT_FOUND,
                 ErrorCode.NO_SUCH_CLUSTER,
                 "cluster \"%s\" not found in %s%s"
                         .formatted(
                                 name,
-                                home.root(),
+                                stateDirectory.root(),
                                 given.map(address -> " or in " + address).orElse("")),
                 "Nothing was changed.",
                 given.isPresent()
@@ -150,45 +162,53 @@ public record BackupScope(
     }
 
     /// Returns a scope that decrypts with the given identities.
-    public BackupScope openedBy(AgeIdentities keys) {
+    public BackupScope withIdentities(AgeIdentities keys) {
         return new BackupScope(
-                address, store, backups.openedBy(keys), cluster, trusted, home, keys);
+                address,
+                store,
+                repository.withIdentities(keys),
+                cluster,
+                trustedKey,
+                stateDirectory,
+                keys);
     }
 
     public String name() {
-        return backups.cluster();
+        return repository.cluster();
     }
 
     /// Returns whether this is the cluster's configured store.
-    public boolean ownStore() throws IOException {
-        return cluster.isPresent() && address.equals(address(home, cluster.get()));
+    public boolean isConfiguredStore() throws IOException {
+        return cluster.isPresent() && address.equals(address(stateDirectory, cluster.get()));
     }
 
     /// Returns whether the cluster is in the state directory and has not been destroyed.
-    public boolean living() throws IOException {
+    public boolean clusterExists() throws IOException {
         return cluster.isPresent() && cluster.get().record().state() != State.DESTROYED;
     }
 
     /// Returns the cluster, after checking that the repository does not belong to another one.
     Cluster requireOwnership() throws IOException {
         var owner = cluster.orElseThrow();
-        backups.refuseOthers(owner.record().uid(), owner.pki().signer().verifyingKey());
+        repository.requireOwner(owner.record().uid(), owner.pki().signer().verifyingKey());
         return owner;
     }
 
-    public Catalog catalogue() throws IOException {
-        return backups.catalogue();
+    public Catalog catalog() throws IOException {
+        return repository.catalog();
     }
 
     /// Returns the backup with this ID or ID prefix; see [Catalog#find].
     public Backup find(String id) throws IOException {
-        return catalogue().find(id, trusted);
+        return catalog().find(id, trustedKey);
     }
 
     /// Returns the newest data that this manager wrote to the configured store. Nothing is known
     /// about other stores.
-    public HighWatermark highest() throws IOException {
-        return ownStore() ? LastBackup.highest(cluster.get(), address) : HighWatermark.NONE;
+    public HighWatermark highWatermark() throws IOException {
+        return isConfiguredStore()
+                ? LastBackup.highWatermark(cluster.get(), address)
+                : HighWatermark.NONE;
     }
 
     /// Opens the archive.
@@ -196,7 +216,7 @@ public record BackupScope(
     /// @throws OperatorException [Failure#WRONG_KEY] if there is no trusted key
     public ChangeLog log() {
         return log(
-                trusted.orElseThrow(() ->
+                trustedKey.orElseThrow(() ->
                         new OperatorException(
                                 Failure.WRONG_KEY,
                                 ErrorCode.NO_TRUSTED_SIGNER,
@@ -210,23 +230,23 @@ public record BackupScope(
 
     /// Opens the archive and trusts the given key.
     public ChangeLog log(VerifyingKey key) {
-        var log = ChangeLog.open(store, name(), key).openedBy(identities);
+        var log = ChangeLog.open(store, name(), key).withIdentities(identities);
         return cluster.isPresent() ? log.cachedIn(cluster.get().state()) : log;
     }
 
     /// Opens the key history of the archive and the snapshots.
     public KeyHistory history(TransferListener listener) throws IOException {
         var log = log();
-        var catalogue = log.catalogue();
-        var signer = trusted.orElseThrow();
+        var catalog = log.catalog();
+        var signer = trustedKey.orElseThrow();
         return new KeyHistory(
-                backups,
+                repository,
                 log,
-                catalogue,
+                catalog,
                 Timeline.of(
-                        catalogue(),
-                        catalogue,
-                        backups.lineages(signer).cards(),
+                        catalog(),
+                        catalog,
+                        repository.lineages(signer).manifests(),
                         signer,
                         Instant.now()),
                 scratch(),
@@ -234,13 +254,14 @@ public record BackupScope(
     }
 
     /// Returns the spec that was stored with the last backup, if it is trusted and valid.
-    public Optional<ClusterSpec> former() throws IOException {
+    public Optional<ClusterSpec> storedSpec() throws IOException {
         var written =
-                trusted.isPresent()
-                        ? backups.specification(trusted.get())
+                trustedKey.isPresent()
+                        ? repository.spec(trustedKey.get())
                         : Optional.<String>empty();
         return written.isPresent()
-                        && new SpecReader(home.store()).readOwn("cluster.json", written.get())
+                        && new SpecReader(stateDirectory.store())
+                                        .readStored("cluster.json", written.get())
                                 instanceof SpecResult.Valid(var spec)
                 ? Optional.of(spec)
                 : Optional.empty();
@@ -249,16 +270,17 @@ public record BackupScope(
     /// Returns the directory for temporary files as large as the database.
     public ScratchDirectory scratch() throws IOException {
         return ScratchDirectory.at(
-                cluster.isPresent() ? cluster.get().state().scratch() : home.scratch());
+                cluster.isPresent() ? cluster.get().state().scratch() : stateDirectory.scratch());
     }
 
     /// Reports the signing key if it comes from the store, which is not a trusted source.
-    public void tellTrust(ProgressListener progress) {
+    public void reportUnverifiedSigner(ProgressListener progress) {
         if (cluster.isEmpty()) {
             progress.note(
                     "Cluster %s is not in the state directory. Signing key according to the store: %s"
                             .formatted(
-                                    name(), trusted.map(VerifyingKey::fingerprint).orElse("none")));
+                                    name(),
+                                    trustedKey.map(VerifyingKey::fingerprint).orElse("none")));
         }
     }
 

@@ -60,7 +60,7 @@ public record BackupService(AppContext app, BackupScope scope) {
         AppContext.requireNotDestroyed(cluster);
         if (cluster.spec().backup().recipients().isEmpty()
                 && scope.address() instanceof StoreAddress.S3 s3
-                && s3.options().inTheClear()) {
+                && s3.options().isRemotePlaintext()) {
             progress.note(
                     "warning: the backup is uploaded unencrypted over HTTP; use an https endpoint"
                             + " or set backup.encryption.recipients in the spec");
@@ -75,28 +75,28 @@ public record BackupService(AppContext app, BackupScope scope) {
             var captured =
                     new SnapshotBackup(
                                     cluster,
-                                    scope.backups(),
+                                    scope.repository(),
                                     BuildVersion.read(),
                                     app.clock(),
                                     transfer)
                             .run(lock, scope.address());
-            var signature = new SignatureStatus.Signed(scope.trusted().orElseThrow());
-            var backup = new Backup(captured.manifest(), signature, captured.proof(), false);
+            var signature = new SignatureStatus.Signed(scope.trustedKey().orElseThrow());
+            var backup = new Backup(captured.manifest(), signature, captured.verification(), false);
             return new Created(
                     BackupInfo.of(backup, scope),
                     captured.warnings(),
-                    scope.store().capabilities().caveats());
+                    scope.store().capabilities().warnings());
         }
     }
 
     /// Returns the newest backup that is verified, trusted and not suspect.
     public Optional<Backup> latestGood() throws IOException {
-        return scope.catalogue().latest(scope.trusted().orElseThrow());
+        return scope.catalog().latest(scope.trustedKey().orElseThrow());
     }
 
     public Listing list(ProgressListener progress) throws IOException {
         try (var _ = progress.task(READING)) {
-            var catalog = scope.catalogue();
+            var catalog = scope.catalog();
             return new Listing(
                     catalog.backups().stream().map(backup -> BackupInfo.of(backup, scope)).toList(),
                     catalog);
@@ -117,16 +117,16 @@ public record BackupService(AppContext app, BackupScope scope) {
             BackupInfo backup, int depth, int top, ProgressListener progress)
             throws IOException, InterruptedException {
         var manifest = backup.source().manifest();
-        if (!scope.backups().openable(manifest)) {
+        if (!scope.repository().decryptable(manifest)) {
             progress.note("The backup is encrypted. Use --identity FILE to show its contents.");
             return Optional.empty();
         }
         var scratch = scope.scratch();
-        scratch.require(manifest.raw().bytes());
-        var file = scratch.file();
+        scratch.requireSpace(manifest.raw().bytes());
+        var file = scratch.newFile();
         try (var transfer = progress.transfer()) {
-            scope.backups().fetch(manifest, file, transfer);
-            transfer.begun("inspecting " + manifest.id(), 0);
+            scope.repository().fetch(manifest, file, transfer);
+            transfer.started("inspecting " + manifest.id(), 0);
             try (var snapshot = SnapshotFile.open(file)) {
                 return Optional.of(
                         BackupContents.of(ContentReader.read(snapshot, new PathDepth(depth), top)));
@@ -146,7 +146,7 @@ public record BackupService(AppContext app, BackupScope scope) {
                             .formatted(backup.signer()));
         }
         try (var transfer = progress.transfer()) {
-            scope.backups().fetch(backup.source().manifest(), file, transfer);
+            scope.repository().fetch(backup.source().manifest(), file, transfer);
         }
         return new Exported(
                 backup.id(), file.toString(), backup.rawBytes(), backup.sha256(), backup);
@@ -156,7 +156,7 @@ public record BackupService(AppContext app, BackupScope scope) {
     public HoldState hold(String id, String reason) throws IOException, InterruptedException {
         var cluster = scope.requireOwnership();
         var backup = scope.find(id);
-        scope.backups().hold(backup.manifest(), Text.printable(reason), cluster.pki().signer());
+        scope.repository().hold(backup.manifest(), Text.printable(reason), cluster.pki().signer());
         return new HoldState(backup.id().toString(), true, backup.held());
     }
 
@@ -165,15 +165,15 @@ public record BackupService(AppContext app, BackupScope scope) {
         scope.requireOwnership();
         var backup = scope.find(id);
         return new HoldState(
-                backup.id().toString(), false, scope.backups().release(backup.manifest()));
+                backup.id().toString(), false, scope.repository().release(backup.manifest()));
     }
 
     /// Returns the revisions that can be restored from the store.
     public WindowInfo window(ProgressListener progress) throws IOException {
         try (var _ = progress.task(READING)) {
-            var log = scope.log().catalogue();
+            var log = scope.log().catalog();
             return WindowInfo.of(
-                    RecoveryWindow.of(scope.catalogue(), log, scope.trusted().orElseThrow()), log);
+                    RecoveryWindow.of(scope.catalog(), log, scope.trustedKey().orElseThrow()), log);
         }
     }
 }

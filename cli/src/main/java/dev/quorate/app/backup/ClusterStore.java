@@ -17,30 +17,36 @@ import java.util.List;
 
 /// The open backup store of a cluster: the one in its spec, or the default store in the state
 /// directory.
-public record ClusterStore(StoreAddress address, BackupStore store, BackupRepository backups)
+public record ClusterStore(StoreAddress address, BackupStore store, BackupRepository repository)
         implements AutoCloseable {
     /// Opens the cluster's configured store.
-    public static ClusterStore open(StateDirectory home, Cluster cluster) throws IOException {
-        return open(home, cluster, address(home, cluster));
+    public static ClusterStore open(StateDirectory stateDirectory, Cluster cluster)
+            throws IOException {
+        return open(stateDirectory, cluster, address(stateDirectory, cluster));
     }
 
     /// Opens a store.
     ///
     /// @throws dev.quorate.OperatorException if the folder of earlier backups is missing. The disk
     ///   may be unmounted, which must not be mistaken for a new store.
-    public static ClusterStore open(StateDirectory home, Cluster cluster, StoreAddress address)
+    public static ClusterStore open(
+            StateDirectory stateDirectory, Cluster cluster, StoreAddress address)
             throws IOException {
         LatestBackup.requireFolder(cluster.state(), address);
         var store =
-                address.equals(new StoreAddress.Directory(home.store()))
+                address.equals(new StoreAddress.Directory(stateDirectory.store()))
                         ? Stores.openOrCreate(address, StoreSettings.DEFAULT)
                         : Stores.open(address);
         return new ClusterStore(address, store, BackupRepository.open(store, cluster.name()));
     }
 
     /// Returns the address of the cluster's configured store.
-    public static StoreAddress address(StateDirectory home, Cluster cluster) throws IOException {
-        return cluster.spec().backup().store().orElse(new StoreAddress.Directory(home.store()));
+    public static StoreAddress address(StateDirectory stateDirectory, Cluster cluster)
+            throws IOException {
+        return cluster.spec()
+                .backup()
+                .store()
+                .orElse(new StoreAddress.Directory(stateDirectory.store()));
     }
 
     /// Opens the archive.

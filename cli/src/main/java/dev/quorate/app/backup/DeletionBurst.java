@@ -40,7 +40,7 @@ public record DeletionBurst(
         var target = (severalLineages ? burst.lineage() + "@" : "") + burst.revisionBefore();
         var restoreAll =
                 "quorate restore run -c %s --to-revision %s --as %s --local 1"
-                        .formatted(cluster, target, DnsLabel.beside(cluster, "-before"));
+                        .formatted(cluster, target, DnsLabel.withSuffix(cluster, "-before"));
         var restoreKeys =
                 "quorate restore keys -c %s --%s %s --to-revision %s%s"
                         .formatted(

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.backup.inspect.RevisionRange.Missing;
-import dev.quorate.backup.inspect.Timeline.Chapter;
+import dev.quorate.backup.inspect.Timeline.LineageHistory;
 
 import org.jspecify.annotations.Nullable;
 
@@ -52,11 +52,11 @@ public sealed interface HistoryEntry {
             String op, String lineage, long firstRevision, long lastRevision, List<String> reasons)
             implements HistoryEntry {}
 
-    static Lineage of(Chapter chapter) {
+    static Lineage of(LineageHistory chapter) {
         return new Lineage(
                 "lineage",
                 chapter.lineage().text(),
-                chapter.stretches().getFirst().first(),
+                chapter.ranges().getFirst().first(),
                 chapter.last(),
                 chapter.origin().map(Object::toString));
     }

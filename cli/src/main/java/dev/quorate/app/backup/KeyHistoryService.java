@@ -43,8 +43,8 @@ public record KeyHistoryService(BackupScope scope) {
             ProgressListener progress)
             throws IOException, InterruptedException {
         var timeline = search(query.deletions(), detector, progress);
-        var clusterExists = scope.living();
-        var severalLineages = timeline.chapters().size() > 1;
+        var clusterExists = scope.clusterExists();
+        var severalLineages = timeline.lineageHistories().size() > 1;
         return new Deletions(
                 detector.found().stream()
                         .map(burst ->
@@ -55,7 +55,7 @@ public record KeyHistoryService(BackupScope scope) {
                                         severalLineages,
                                         options))
                         .toList(),
-                detector.leftOut(),
+                detector.omitted(),
                 detector.missing().stream().map(HistoryEntry::of).toList(),
                 newest(timeline));
     }
@@ -70,10 +70,10 @@ public record KeyHistoryService(BackupScope scope) {
     }
 
     private static Optional<RevisionRange> newest(Timeline timeline) {
-        return timeline.chapters().stream()
+        return timeline.lineageHistories().stream()
                 .reduce((_, next) -> next)
                 .flatMap(last ->
-                        last.stretches().reversed().stream()
+                        last.ranges().reversed().stream()
                                 .filter(range -> !(range instanceof Missing))
                                 .findFirst());
     }

@@ -18,7 +18,8 @@ public final class LastBackup {
 
     /// Returns the newest backup and archived revision in this store, and the archive position in
     /// the previous store.
-    public static HighWatermark highest(Cluster cluster, StoreAddress address) throws IOException {
+    public static HighWatermark highWatermark(Cluster cluster, StoreAddress address)
+            throws IOException {
         var mark = ArchiveWatermark.read(cluster.state());
         var here = mark.filter(at -> at.isOf(address.identity()));
         var elsewhere = mark.filter(at -> !at.isOf(address.identity()));

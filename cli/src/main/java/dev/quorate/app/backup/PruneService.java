@@ -26,10 +26,10 @@ public record PruneService(AppContext app, BackupScope scope) {
     public record Plan(PrunePlan details, RetentionPolicy policy, List<Revisions> lost) {
         /// Returns the result of a dry run, or of a plan that removes nothing.
         public Result unapplied(boolean dryRun) {
-            return result(dryRun, Pruner.Done.NOTHING);
+            return result(dryRun, Pruner.Result.NOTHING);
         }
 
-        private Result result(boolean dryRun, Pruner.Done done) {
+        private Result result(boolean dryRun, Pruner.Result done) {
             return new Result(
                     dryRun,
                     details.backups().kept().stream().map(this::item).toList(),
@@ -56,7 +56,7 @@ public record PruneService(AppContext app, BackupScope scope) {
             List<Segments> archive,
             List<Revisions> lostRevisions,
             long freedBytes,
-            @JsonIgnore Pruner.Done done) {}
+            @JsonIgnore Pruner.Result done) {}
 
     /// A backup, and the reason to keep or remove it.
     public record Item(String id, String reason, long bytes) {}
@@ -91,7 +91,9 @@ public record PruneService(AppContext app, BackupScope scope) {
         try (var _ = progress.task(BackupService.READING)) {
             var plan = pruner(policy).plan();
             return new Plan(
-                    plan, policy, Revisions.of(plan.lostOf(configured, app.clock().instant())));
+                    plan,
+                    policy,
+                    Revisions.of(plan.lostWithinWindow(configured, app.clock().instant())));
         }
     }
 
@@ -107,12 +109,12 @@ public record PruneService(AppContext app, BackupScope scope) {
                                 lockTimeout);
                 var _ = progress.task("Removing expired backups and segments")) {
             return plan.result(
-                    false, pruner(plan.policy()).carryOutShown(plan.details(), lock::check));
+                    false, pruner(plan.policy()).executeConfirmed(plan.details(), lock::check));
         }
     }
 
     private Pruner pruner(RetentionPolicy policy) throws IOException {
         var signer = scope.cluster().orElseThrow().pki().signer();
-        return new Pruner(scope.backups(), scope.log(), signer, policy, app.clock());
+        return new Pruner(scope.repository(), scope.log(), signer, policy, app.clock());
     }
 }

@@ -1,12 +1,12 @@
 package dev.quorate.app.backup;
 
-import dev.quorate.backup.log.RecoveryWindow.Hole;
+import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 
 import java.util.List;
 
 /// An inclusive range of revisions in one lineage.
 public record Revisions(String lineage, long firstRevision, long lastRevision) {
-    public static List<Revisions> of(List<Hole> holes) {
+    public static List<Revisions> of(List<MissingRange> holes) {
         return holes.stream()
                 .map(hole -> new Revisions(hole.lineage().text(), hole.first(), hole.last()))
                 .toList();

@@ -63,7 +63,7 @@ public record VerifyService(AppContext app, BackupScope scope) {
             var backup =
                     id != null
                             ? scope.find(id)
-                            : scope.catalogue().newest(trusted()).orElseThrow(this::noBackup);
+                            : scope.catalog().newest(trusted()).orElseThrow(this::noBackup);
             return result(check.one(backup, level));
         }
     }
@@ -94,22 +94,23 @@ public record VerifyService(AppContext app, BackupScope scope) {
         if (signer.isEmpty() && cluster.isPresent()) {
             progress.note(
                     "warning: the results will not be saved: %s belongs to another user or a newer version of Quorate"
-                            .formatted(scope.home().root()));
+                            .formatted(scope.stateDirectory().root()));
         }
         return new RepositoryCheck(
-                scope.backups(),
+                scope.repository(),
                 scope.log(),
                 trusted,
                 new VerifyOptions(signer, BuildVersion.read(), app.clock(), () -> {}),
                 cluster.isPresent()
-                        ? RepositoryCheck.Known.of(cluster.get().state(), scope.highest())
-                        : RepositoryCheck.Known.NOTHING,
+                        ? RepositoryCheck.LocalState.of(
+                                cluster.get().state(), scope.highWatermark())
+                        : RepositoryCheck.LocalState.NONE,
                 scope.scratch(),
                 transfer);
     }
 
     private VerifyingKey trusted() {
-        return scope.trusted()
+        return scope.trustedKey()
                 .orElseThrow(() ->
                         new OperatorException(
                                 Failure.WRONG_KEY,
@@ -167,7 +168,7 @@ public record VerifyService(AppContext app, BackupScope scope) {
     private static Item item(RepositoryProblem problem) {
         return new Item(
                 problem.object(),
-                VerificationLevel.DAMAGED.text(),
+                VerificationLevel.CORRUPT.text(),
                 false,
                 Optional.of(problem.problem()),
                 List.of(),

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.quorate.Text;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.RecoveryWindow;
-import dev.quorate.backup.log.RecoveryWindow.Hole;
+import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 
 import java.time.Instant;
 import java.util.List;
@@ -51,9 +51,10 @@ public record WindowInfo(
     static WindowInfo of(RecoveryWindow window, LogCatalog log) {
         return new WindowInfo(
                 window.ranges().stream().map(WindowInfo::range).toList(),
-                window.holes().stream().map(WindowInfo::gap).toList(),
+                window.missing().stream().map(WindowInfo::gap).toList(),
                 Unusable.of(log),
-                log.alarming().isEmpty() && window.holes().stream().allMatch(Hole::intended));
+                log.problems().isEmpty()
+                        && window.missing().stream().allMatch(MissingRange::intended));
     }
 
     private static Range range(RecoveryWindow.Range range) {
@@ -61,7 +62,7 @@ public record WindowInfo(
                 range.lineage().text(), range.first(), range.last(), range.until(), range.bases());
     }
 
-    private static Gap gap(Hole hole) {
+    private static Gap gap(MissingRange hole) {
         return new Gap(
                 hole.lineage().text(), hole.first(), hole.last(), hole.reasons(), hole.intended());
     }

@@ -25,7 +25,7 @@ public record AutomaticRenewal(InstantSource clock) implements CertificateRenewe
         var endpoints = endpoints(cluster);
         var statuses = CertificateStatus.of(cluster.pki(), clock.instant());
         var plan = RenewalPlan.of(statuses, endpoints, false, true);
-        for (var step : plan.oneByOne()) {
+        for (var step : plan.split()) {
             requireOthersVerified(cluster, plan, endpoints);
             renew(cluster, step);
         }
@@ -33,13 +33,13 @@ public record AutomaticRenewal(InstantSource clock) implements CertificateRenewe
 
     /// Returns the endpoints of all members that are not in maintenance.
     private List<TlsEndpoint> endpoints(Cluster cluster) throws IOException, InterruptedException {
-        var orders = cluster.state().orders();
+        var orders = cluster.state().suspensions();
         var now = clock.instant();
         return TlsEndpoint.of(
                         cluster,
                         warning -> LOG.atWarn().addKeyValue("cluster", cluster.name()).log(warning))
                 .stream()
-                .filter(endpoint -> !orders.maintains(endpoint.identity().member(), now))
+                .filter(endpoint -> !orders.inMaintenance(endpoint.identity().member(), now))
                 .toList();
     }
 
@@ -51,7 +51,7 @@ public record AutomaticRenewal(InstantSource clock) implements CertificateRenewe
         new ServedCertificateCheck(cluster)
                 .requireCurrent(
                         endpoints.stream()
-                                .filter(endpoint -> !plan.concerns(endpoint.member()))
+                                .filter(endpoint -> !plan.includes(endpoint.member()))
                                 .toList());
     }
 
@@ -65,14 +65,14 @@ public record AutomaticRenewal(InstantSource clock) implements CertificateRenewe
         try (var lock =
                 cluster.state()
                         .locks()
-                        .takeYielding(Role.OPERATION, command, ClusterReconciler.PERSON)) {
+                        .takeYielding(Role.OPERATION, command, ClusterReconciler.USER)) {
             var _ =
                     CertificateRenewal.run(
                             plan,
                             cluster,
                             lock,
                             new CertificateRenewal.Request(
-                                    command, ClusterReconciler.PERSON, TIMEOUT),
+                                    command, ClusterReconciler.USER, TIMEOUT),
                             line ->
                                     LOG.atInfo()
                                             .addKeyValue("cluster", cluster.name())

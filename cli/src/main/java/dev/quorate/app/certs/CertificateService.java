@@ -170,7 +170,7 @@ public record CertificateService(AppContext app) {
         var endpoints = TlsEndpoint.of(cluster, skipped::add);
         var member = request.member();
         if (member != null) {
-            endpoints = endpoints.stream().filter(endpoint -> endpoint.isOf(member)).toList();
+            endpoints = endpoints.stream().filter(endpoint -> endpoint.matches(member)).toList();
             if (endpoints.isEmpty()) {
                 throw memberNotFound(cluster, member, skipped);
             }

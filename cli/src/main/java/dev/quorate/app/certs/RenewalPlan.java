@@ -57,7 +57,7 @@ public record RenewalPlan(List<MemberRenewal> members, Optional<String> own) {
     }
 
     /// Splits this plan into one plan per member, followed by one for Quorate's client certificate.
-    List<RenewalPlan> oneByOne() {
+    List<RenewalPlan> split() {
         return Stream.concat(
                         members.stream()
                                 .map(member -> new RenewalPlan(List.of(member), Optional.empty())),
@@ -90,7 +90,7 @@ public record RenewalPlan(List<MemberRenewal> members, Optional<String> own) {
                 all ? "no other certificates to renew" : "no other certificate is due");
     }
 
-    boolean concerns(String member) {
+    boolean includes(String member) {
         return members.stream().anyMatch(renewal -> renewal.member().equals(member));
     }
 

@@ -68,7 +68,7 @@ public record TlsEndpoint(IdentityRecord identity, HostSpec host, Kind kind) {
     }
 
     /// Returns whether the text is this member's name, ID or host name.
-    public boolean isOf(String text) {
+    public boolean matches(String text) {
         return member().equals(text)
                 || host.name().equals(text)
                 || identity.memberId().filter(id -> id.toString().equals(text)).isPresent();
@@ -97,7 +97,7 @@ public record TlsEndpoint(IdentityRecord identity, HostSpec host, Kind kind) {
             return HandshakeProbe.as(clientPair.read());
         } catch (OperatorException unusable) {
             // The endpoint presents its certificate even if the client has none.
-            var ca = kind == Kind.PEER ? pki.peerAuthority() : pki.clientAuthority();
+            var ca = kind == Kind.PEER ? pki.peerCa() : pki.clientCa();
             return HandshakeProbe.anonymous(List.of(ca.certificate()));
         }
     }

@@ -35,7 +35,7 @@ public record ChangePlan(
             throw new OperatorException(
                     Failure.REFUSED,
                     refuse.code(),
-                    refuse.hazard(),
+                    refuse.problem(),
                     "Nothing was changed.",
                     refuse.remedy());
         }

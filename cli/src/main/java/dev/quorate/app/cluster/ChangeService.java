@@ -61,14 +61,14 @@ public record ChangeService(AppContext app) {
         var unfinishedDestroy =
                 intent instanceof Intent.Destroy
                         ? Optional.<Refuse>empty()
-                        : IncompleteLifecycle.undestroyed(cluster);
+                        : IncompleteLifecycle.unfinishedDestroy(cluster);
         return new ChangePlan(
                 cluster, intent, current, desired, command, preview, unfinishedDestroy);
     }
 
     private PlanPreview preview(Cluster cluster, Intent intent, ClusterSpec desired)
             throws IOException, InterruptedException {
-        var notBootstrapped = IncompleteLifecycle.unfounded(cluster);
+        var notBootstrapped = IncompleteLifecycle.unfinishedBootstrap(cluster);
         if (notBootstrapped.isPresent() && intent instanceof Intent.Reconcile) {
             return new PlanPreview(List.of(), notBootstrapped.get());
         }
@@ -133,13 +133,13 @@ public record ChangeService(AppContext app) {
         OperationReport report;
         try (var lock =
                         cluster.lock(
-                                Role.OPERATION, request.what(), request.person(), lockTimeout);
+                                Role.OPERATION, request.command(), request.user(), lockTimeout);
                 var _ = progress.resumable()) {
             requireSpecUnchanged(cluster, current);
             if (intent instanceof Intent.Remove(var member) && !desired.equals(current)) {
                 requireNotReplaced(cluster, member, desired);
             }
-            cluster.context().requireFree(intent);
+            cluster.context().requireNoBlockingOperation(intent);
             var binaries = app.binaries(desired.version(), progress);
             if (!cluster.spec().equals(desired)) {
                 app.clusters().change(cluster, desired);
@@ -165,7 +165,7 @@ public record ChangeService(AppContext app) {
                     .write(cluster.record().in(destroying ? State.DESTROYING : State.ACTIVE));
         }
         if (destroying && cluster.record().state() == State.BOOTSTRAPPING) {
-            Restorer.giveUp(cluster, binaries);
+            Restorer.removePartialFiles(cluster, binaries);
         }
     }
 
@@ -176,7 +176,7 @@ public record ChangeService(AppContext app) {
             var record = cluster.record();
             cluster.state().write(record.in(State.DESTROYED));
             if (record.state() == State.BOOTSTRAPPING) {
-                cluster.state().giveUp();
+                cluster.state().markRestoreAbandoned();
             }
         }
     }

@@ -79,7 +79,7 @@ public record ClusterCreator(AppContext app) {
     public DryRun dryRun(Plan plan) throws IOException, InterruptedException {
         var clusters = app.clusters();
         var spec = plan.spec();
-        clusters.requireNoneAlive(spec.name());
+        clusters.requireNameUnused(spec.name());
         PlanPreview preview;
         if (plan.resumes()) {
             try (var cluster = clusters.open(spec.name())) {
@@ -119,7 +119,7 @@ public record ClusterCreator(AppContext app) {
     /// Chooses and stores the ports under one lock, so that concurrent commands get different ones.
     private Cluster register(Plan plan) throws IOException, InterruptedException {
         var clusters = app.clusters();
-        try (var _ = app.stateDirectory().choosingPorts()) {
+        try (var _ = app.stateDirectory().lockPorts()) {
             var interrupted = interrupted(clusters, plan.request().name());
             return clusters.prepare(
                     spec(clusters, plan.request(), plan.fromFile(), interrupted),
@@ -150,7 +150,7 @@ public record ClusterCreator(AppContext app) {
                     "restore run");
         }
         try (var cluster = clusters.open(name)) {
-            return cluster.begun() ? Optional.of(cluster.spec()) : Optional.empty();
+            return cluster.hasSteps() ? Optional.of(cluster.spec()) : Optional.empty();
         }
     }
 
@@ -165,7 +165,7 @@ public record ClusterCreator(AppContext app) {
             // Ports are not compared for local members: they keep the ones that were chosen first.
             var matches =
                     fromFile.isPresent()
-                            ? clusters.keepingItsPlace(fromFile.get(), started).equals(started)
+                            ? clusters.keepingAssignedStore(fromFile.get(), started).equals(started)
                             : request.localMembers() == started.members()
                                     && request.version()
                                             .map(started.version()::equals)
@@ -184,8 +184,7 @@ public record ClusterCreator(AppContext app) {
         if (fromFile.isPresent()) {
             return fromFile.get();
         }
-        return new LocalClusterSpec(
-                        app.ports(), LocalClusterSpec.portsOf(clusters.specifications()))
+        return new LocalClusterSpec(app.ports(), LocalClusterSpec.portsOf(clusters.specs()))
                 .create(
                         request.name(),
                         request.localMembers(),

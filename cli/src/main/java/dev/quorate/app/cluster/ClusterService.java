@@ -102,11 +102,11 @@ public record ClusterService(AppContext app) {
     /// Returns the members that are running with other flags than the plan's spec sets.
     public List<FlagDrift> flagDrift(ChangePlan plan) throws IOException, InterruptedException {
         return plan.cluster().observe(plan.desired(), FLAG_PROBE_TIMEOUT).hosts().stream()
-                .filter(host -> !host.signs().drift().isEmpty())
+                .filter(host -> !host.diagnostics().drift().isEmpty())
                 .map(host ->
                         new FlagDrift(
-                                host.identity().map(DataOwner::member).orElse(host.host().name()),
-                                host.signs().drift()))
+                                host.identity().map(DataOwner::member).orElse(host.spec().name()),
+                                host.diagnostics().drift()))
                 .toList();
     }
 

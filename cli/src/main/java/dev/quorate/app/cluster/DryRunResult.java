@@ -26,7 +26,7 @@ public record DryRunResult(
         var end =
                 switch (preview.end()) {
                     case Converged converged -> converged.reason();
-                    case Refuse refuse -> "refused: " + refuse.hazard();
+                    case Refuse refuse -> "refused: " + refuse.problem();
                     case Decision.Wait wait -> wait.reason();
                     case Proceed proceed -> proceed.reason();
                 };
@@ -42,6 +42,7 @@ public record DryRunResult(
         return new Step(
                 PlanPreview.summary(proceed.step()),
                 proceed.reason(),
-                new QuorumAfter(after.voters(), after.healthy(), after.need(), after.tolerate()));
+                new QuorumAfter(
+                        after.voters(), after.healthy(), after.required(), after.faultTolerance()));
     }
 }

@@ -77,7 +77,7 @@ public record JournaledOperation(String cluster, Operation operation, boolean lo
                 cluster,
                 operation.command(),
                 operation.openedAt(),
-                operation.person(),
+                operation.user(),
                 state(),
                 operation.stepsDone(),
                 operation.closed() ? Optional.of(operation.result()) : Optional.empty());

@@ -20,7 +20,7 @@ final class LocalHostAllocator {
         if (missing <= 0 || !spec.hosts().stream().allMatch(HostSpec::local)) {
             return spec;
         }
-        var claimed = LocalClusterSpec.portsOf(app.clusters().specifications());
+        var claimed = LocalClusterSpec.portsOf(app.clusters().specs());
         return new LocalClusterSpec(app.ports(), claimed)
                 .withMoreLocalHosts(
                         spec,

@@ -84,7 +84,7 @@ public final class MemberHosts {
     public static HostView host(ClusterView view, String text, String cluster) {
         return view.hosts().stream()
                 .filter(at ->
-                        at.host().name().equals(text)
+                        at.spec().name().equals(text)
                                 || at.identity()
                                         .filter(owner -> owner.ours())
                                         .filter(owner ->
@@ -146,7 +146,7 @@ public final class MemberHosts {
             throw occupied(host, occupant(at), cluster);
         }
         for (var candidate : view.members()) {
-            if (candidate.member().peerUrls().contains(at.host().peerUrl())) {
+            if (candidate.member().peerUrls().contains(at.spec().peerUrl())) {
                 throw occupied(
                         host,
                         "member %s has no data there but is still registered with its peer URL"
@@ -170,8 +170,8 @@ public final class MemberHosts {
         if (!at.reachable()) {
             return "it is unreachable";
         }
-        if (at.stranger().isPresent()) {
-            return at.stranger().get().told();
+        if (at.foreignCluster().isPresent()) {
+            return at.foreignCluster().get().describe();
         }
         return at.identity()
                 .map(owner -> "it has the data of " + owner.owner())

@@ -83,7 +83,7 @@ public record MemberService(AppContext app) {
         }
         var view = cluster.observe(AppContext.PROBE_TIMEOUT);
         return members.stream()
-                .map(member -> MemberHosts.host(view, member, cluster.name()).host().name())
+                .map(member -> MemberHosts.host(view, member, cluster.name()).spec().name())
                 .toList();
     }
 
@@ -95,7 +95,7 @@ public record MemberService(AppContext app) {
         var command =
                 "member add %s-c %s".formatted(host == null ? "" : host + " ", cluster.name());
         var interrupted = interruptedAdd(cluster, command);
-        if (interrupted.filter(Operation::fulfilled).isPresent()) {
+        if (interrupted.filter(Operation::succeeded).isPresent()) {
             progress.note(
                     "note:  the daemon finished the interrupted `member add`; run the command again"
                             + " to add another member");
@@ -117,7 +117,7 @@ public record MemberService(AppContext app) {
                 .filter(last -> last.intent() instanceof Intent.Reconcile)
                 .filter(last -> last.command().equals(command))
                 .filter(last -> last.members().orElse(members) == members)
-                .filter(last -> !last.closed() || last.endedBy().equals(ClusterReconciler.PERSON));
+                .filter(last -> !last.closed() || last.endedBy().equals(ClusterReconciler.USER));
     }
 
     private ClusterSpec withOneMoreVoter(Cluster cluster, @Nullable String host)
@@ -163,7 +163,7 @@ public record MemberService(AppContext app) {
         var changes = new ChangeService(app);
         var command = "member remove %s -c %s".formatted(member, cluster.name());
         if (openIntent(cluster) instanceof Intent.Remove interrupted
-                && cluster.names(interrupted.victim()).contains(member)) {
+                && cluster.names(interrupted.target()).contains(member)) {
             // The smaller spec was stored before that removal started.
             return changes.plan(cluster, interrupted, command);
         }
@@ -189,7 +189,7 @@ public record MemberService(AppContext app) {
         var onto = Optional.ofNullable(host);
         var command = replaceCommand(cluster, member, onto);
         if (openIntent(cluster) instanceof Intent.Replace interrupted
-                && cluster.names(interrupted.victim()).contains(member)) {
+                && cluster.names(interrupted.target()).contains(member)) {
             if (host != null && !interrupted.onto().equals(onto)) {
                 throw new OperatorException(
                         Failure.REFUSED,
@@ -209,11 +209,11 @@ public record MemberService(AppContext app) {
         var previous = lastReplacement(cluster, member);
         if (previous.isPresent()
                 && view.membership().isPresent()
-                && view.member(previous.get().victim()).isEmpty()) {
+                && view.member(previous.get().target()).isEmpty()) {
             return changes.plan(cluster, previous.get(), command);
         }
         var old = MemberHosts.member(view, member, cluster.name());
-        if (host != null && old.host().filter(at -> at.host().name().equals(host)).isEmpty()) {
+        if (host != null && old.host().filter(at -> at.spec().name().equals(host)).isEmpty()) {
             MemberHosts.requireVacant(view, host, cluster.name());
         }
         // A healthy member keeps its host until its replacement is a voter, and a host with a
@@ -250,7 +250,7 @@ public record MemberService(AppContext app) {
                         .findFirst()
                         .map(Operation::intent);
         return last.orElse(null) instanceof Intent.Replace replace
-                        && cluster.names(replace.victim()).contains(member)
+                        && cluster.names(replace.target()).contains(member)
                 ? Optional.of(replace)
                 : Optional.empty();
     }
@@ -259,7 +259,7 @@ public record MemberService(AppContext app) {
     public List<String> logs(Cluster cluster, String member, int lines)
             throws IOException, InterruptedException {
         var host =
-                MemberHosts.host(cluster.observe(LOG_PROBE_TIMEOUT), member, cluster.name()).host();
+                MemberHosts.host(cluster.observe(LOG_PROBE_TIMEOUT), member, cluster.name()).spec();
         return cluster.hosts().log(host, Math.max(1, lines));
     }
 }

@@ -31,7 +31,7 @@ public record OperationService(AppContext app) {
     /// Returns a cluster's operations and events, oldest first.
     public List<HistoryItem> history(Cluster cluster) throws IOException {
         var operations = cluster.state().journal().operations().stream().map(HistoryItem::of);
-        var events = cluster.state().chronicle().entries().stream().map(HistoryItem::of);
+        var events = cluster.state().eventLog().entries().stream().map(HistoryItem::of);
         return Stream.concat(operations, events)
                 .sorted(Comparator.comparing(HistoryItem::openedAt))
                 .toList();
@@ -149,7 +149,7 @@ public record OperationService(AppContext app) {
                         .forEach(operation ->
                                 all.add(new JournaledOperation(name, operation, locked)));
             } catch (OperatorException | IOException unreadable) {
-                var failure = Errors.explain(unreadable);
+                var failure = Errors.toOperatorException(unreadable);
                 warnings.add(
                         "warning: %s: %s"
                                 .formatted(

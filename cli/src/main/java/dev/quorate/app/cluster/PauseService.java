@@ -95,7 +95,7 @@ public record PauseService(AppContext app) {
                     "",
                     current -> {
                         var byHost = byCurrentHost(current.maintenance(), view);
-                        byHost.remove(host.host().name());
+                        byHost.remove(host.spec().name());
                         byHost.values().removeIf(maintenance -> maintenance.member().equals(name));
                         return new Suspensions(current.pause(), byHost);
                     });
@@ -111,7 +111,7 @@ public record PauseService(AppContext app) {
                 "",
                 current -> {
                     var byHost = byCurrentHost(current.maintenance(), view);
-                    byHost.put(host.host().name(), maintenance);
+                    byHost.put(host.spec().name(), maintenance);
                     return new Suspensions(current.pause(), byHost);
                 });
     }
@@ -120,10 +120,10 @@ public record PauseService(AppContext app) {
     public ChangeResult apply(Plan plan, Caller caller) throws IOException {
         var state = plan.cluster().state();
         try (var _ = app.stateDirectory().lock()) {
-            state.writeOrders(plan.update().apply(state.orders()));
+            state.writeOrders(plan.update().apply(state.suspensions()));
         }
         var text = plan.reason().isEmpty() ? plan.action() : plan.action() + ": " + plan.reason();
-        state.chronicle()
+        state.eventLog()
                 .append(ClusterEvent.of(app.clock().instant(), plan.kind(), text, caller.user()));
         return new ChangeResult(
                 null,
@@ -141,9 +141,9 @@ public record PauseService(AppContext app) {
         for (var at : view.hosts()) {
             var member = at.identity().map(DataOwner::member).orElse("");
             stored.forEach((host, maintenance) -> {
-                if (maintenance.member().equals(member) && !host.equals(at.host().name())) {
+                if (maintenance.member().equals(member) && !host.equals(at.spec().name())) {
                     byHost.remove(host, maintenance);
-                    byHost.put(at.host().name(), maintenance);
+                    byHost.put(at.spec().name(), maintenance);
                 }
             });
         }

@@ -35,7 +35,7 @@ public record QuarantineService(AppContext app) {
     public List<Item> list(Cluster cluster) throws IOException {
         var items = new ArrayList<Item>();
         for (var host : cluster.spec().hosts()) {
-            for (var data : cluster.hosts().asides(host)) {
+            for (var data : cluster.hosts().listQuarantined(host)) {
                 items.add(
                         new Item(
                                 host.name(),
@@ -68,7 +68,7 @@ public record QuarantineService(AppContext app) {
     /// Returns whether the data was quarantined less than a day ago.
     public boolean isRecent(PurgePlan plan) throws IOException {
         var cutoff = app.clock().instant().minus(RECENT);
-        return plan.cluster().hosts().asides(plan.host()).stream()
+        return plan.cluster().hosts().listQuarantined(plan.host()).stream()
                 .anyMatch(data -> data.name().equals(plan.name()) && data.when().isAfter(cutoff));
     }
 
@@ -76,7 +76,7 @@ public record QuarantineService(AppContext app) {
     public void apply(PurgePlan plan, Duration lockTimeout, Caller caller) throws IOException {
         try (var lock = lock(plan, lockTimeout, caller)) {
             lock.check();
-            plan.cluster().hosts().purgeAside(plan.host(), plan.name());
+            plan.cluster().hosts().purgeQuarantined(plan.host(), plan.name());
         }
     }
 

@@ -38,9 +38,9 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
         var loaded =
                 read(
                         file,
-                        new SpecReader(app.stateDirectory().store()).changing(current),
+                        new SpecReader(app.stateDirectory().store()).withCurrentSpec(current),
                         current.hosts());
-        var desired = app.clusters().keepingItsPlace(loaded, current);
+        var desired = app.clusters().keepingAssignedStore(loaded, current);
         if (!desired.name().equals(current.name())) {
             throw notApplicable(
                     "%s describes cluster \"%s\", not \"%s\""
@@ -86,14 +86,15 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
             return spec;
         }
         var flags = new KnownFlags(app.machine()).of(app.binaries(spec.version(), progress));
-        return reader.knowing(new FlagNames(spec.version(), flags)).read(file).orThrow();
+        return reader.withKnownFlags(new FlagNames(spec.version(), flags)).read(file).orThrow();
     }
 
     private static boolean uploadsUnencrypted(BackupSettings backup) {
         return backup.recipients().isEmpty()
                 && backup.store()
                         .filter(store ->
-                                store instanceof StoreAddress.S3 s3 && s3.options().inTheClear())
+                                store instanceof StoreAddress.S3 s3
+                                        && s3.options().isRemotePlaintext())
                         .isPresent();
     }
 

@@ -10,24 +10,24 @@ import java.util.Map;
 
 /// The work that the daemon does for each cluster in addition to automatic repair.
 ///
-/// @param works the job for each type of schedule
-/// @param survey runs after each job and when an archiver starts
-/// @param renewals renews certificates
-/// @param kept describes what a restore would recover
+/// @param jobs the job for each type of schedule
+/// @param scanner runs after each job and when an archiver starts
+/// @param renewer renews certificates
+/// @param restorable describes what a restore would recover
 /// @param toolVersion the Quorate version that is recorded in stored objects
 public record DaemonJobs(
-        Map<JobType, Job> works,
-        RepositoryScanner survey,
-        CertificateRenewer renewals,
-        Kept kept,
+        Map<JobType, Job> jobs,
+        RepositoryScanner scanner,
+        CertificateRenewer renewer,
+        RestorableData restorable,
         String toolVersion) {
     /// Describes the restorable data. It reads only local state, because the reconcile loop waits
     /// for it.
-    public interface Kept {
+    public interface RestorableData {
         String of(Cluster cluster) throws IOException;
     }
 
     public DaemonJobs {
-        works = Map.copyOf(works);
+        jobs = Map.copyOf(jobs);
     }
 }

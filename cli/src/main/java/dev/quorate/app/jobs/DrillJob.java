@@ -44,7 +44,7 @@ final class DrillJob implements Job {
     private final AppContext app;
     private final ClusterReconciler.Binaries binaries;
     private final AgeIdentities identities;
-    private final Semaphore turn = new Semaphore(1);
+    private final Semaphore permit = new Semaphore(1);
 
     /// @param identities decrypt encrypted backups
     DrillJob(AppContext app, ClusterReconciler.Binaries binaries, AgeIdentities identities) {
@@ -55,7 +55,7 @@ final class DrillJob implements Job {
 
     @Override
     public Outcome run(Task task) throws IOException, InterruptedException {
-        if (!turn.tryAcquire()) {
+        if (!permit.tryAcquire()) {
             throw new OperatorException(
                     Failure.BUSY,
                     ErrorCode.DRILL_IN_PROGRESS,
@@ -63,10 +63,10 @@ final class DrillJob implements Job {
                     "Nothing was changed.",
                     "");
         }
-        try (var way = Preemption.over(task.cluster().state().locks())) {
-            return unlessAsked(way, () -> heldOrClosed(task));
+        try (var preemption = Preemption.watch(task.cluster().state().locks())) {
+            return runPreemptibly(preemption, () -> drillIfDecryptable(task));
         } finally {
-            turn.release();
+            permit.release();
         }
     }
 
@@ -77,15 +77,15 @@ final class DrillJob implements Job {
 
     /// Runs an attempt and recognizes an interruption in any form. Store clients report it with
     /// their own exceptions.
-    static Outcome unlessAsked(Preemption way, Attempt attempt)
+    static Outcome runPreemptibly(Preemption preemption, Attempt attempt)
             throws IOException, InterruptedException {
         try {
             return attempt.run();
-        } catch (InterruptedException told) {
-            throw ended(way, told);
+        } catch (InterruptedException interruption) {
+            throw interruptedBy(preemption, interruption);
         } catch (IOException | RuntimeException problem) {
-            if (way.asked() || interrupted(problem)) {
-                throw ended(way, problem);
+            if (preemption.preempted() || interrupted(problem)) {
+                throw interruptedBy(preemption, problem);
             }
             throw problem;
         }
@@ -98,16 +98,16 @@ final class DrillJob implements Job {
                         && known.failure() == Failure.INTERRUPTED);
     }
 
-    private Outcome heldOrClosed(Task task) throws IOException, InterruptedException {
+    private Outcome drillIfDecryptable(Task task) throws IOException, InterruptedException {
         try {
-            return held(task);
+            return runDrill(task);
         } catch (OperatorException problem) {
             if (problem.failure() == Failure.WRONG_KEY) {
                 var why =
                         identities.any()
                                 ? "the daemon's identity cannot decrypt the backups"
                                 : "the backups are encrypted and the daemon has no identity";
-                return Outcome.found(
+                return Outcome.warning(
                         "the drill did not run because %s: %s".formatted(why, problem.problem()),
                         "quorate dr drill -c %s --identity FILE  # run one drill now\nquorate daemon run --identity FILE  # or remove drills from the spec"
                                 .formatted(task.cluster().name()));
@@ -117,28 +117,29 @@ final class DrillJob implements Job {
     }
 
     /// Converts an interruption into an exception that does not count as a failed drill.
-    private static InterruptedException ended(Preemption way, Exception told) {
+    private static InterruptedException interruptedBy(
+            Preemption preemption, Exception interruption) {
         var _ = Thread.interrupted();
-        if (way.asked()) {
+        if (preemption.preempted()) {
             throw new OperatorException(
                     Failure.BUSY,
                     ErrorCode.PREEMPTED,
                     "the drill was interrupted by a command and will restart after it",
                     "The scratch cluster was removed.",
                     "",
-                    told);
+                    interruption);
         }
         return new InterruptedException("the drill was interrupted");
     }
 
-    private Outcome held(Task task) throws IOException, InterruptedException {
+    private Outcome runDrill(Task task) throws IOException, InterruptedException {
         var name = task.cluster().name();
         try (var scope =
-                BackupScope.own(app.stateDirectory(), app.clusters().open(name))
-                        .openedBy(identities)) {
+                BackupScope.openConfigured(app.stateDirectory(), app.clusters().open(name))
+                        .withIdentities(identities)) {
             var finished =
                     task.interruptedAt().isPresent()
-                            ? heldSince(scope, task.interruptedAt().get())
+                            ? completedSince(scope, task.interruptedAt().get())
                             : Optional.<DrillRecord>empty();
             if (finished.isPresent()) {
                 LatestDrill.write(task.cluster().state(), finished.get());
@@ -149,25 +150,25 @@ final class DrillJob implements Job {
             var drills = new DrillService(app, scope);
             var plan = drills.plan(new RestoreTarget.Latest(), ProgressListener.NONE);
             task.begin().begin();
-            var damage = new ArrayList<OperatorException>();
+            var corruption = new ArrayList<OperatorException>();
             var drill =
                     drills.run(
                             plan,
-                            new DrillRunner.Setting(
+                            new DrillRunner.Settings(
                                     MEMBERS,
                                     binaries.of(plan.version()),
                                     app.ports(),
-                                    ClusterReconciler.PERSON,
+                                    ClusterReconciler.USER,
                                     BuildVersion.read(),
                                     TIMEOUT,
                                     clock),
                             new DrillRunner.Listeners(
                                     OperationListener.none(),
                                     TransferListener.none(),
-                                    damage::add));
-            task.hold().check();
+                                    corruption::add));
+            task.lock().check();
             drills.record(plan, drill);
-            return outcome(drill, damage.stream().findFirst());
+            return outcome(drill, corruption.stream().findFirst());
         }
     }
 
@@ -188,10 +189,10 @@ final class DrillJob implements Job {
     }
 
     /// Returns the drill that an interrupted attempt had already completed, if any.
-    private static Optional<DrillRecord> heldSince(BackupScope scope, Instant since)
+    private static Optional<DrillRecord> completedSince(BackupScope scope, Instant since)
             throws IOException {
         return DrillRecords.open(scope.store(), scope.name())
-                .newest(scope.trusted().orElseThrow(), 1)
+                .newest(scope.trustedKey().orElseThrow(), 1)
                 .stream()
                 .filter(drill -> !drill.at().isBefore(since.truncatedTo(ChronoUnit.MILLIS)))
                 .filter(DrillJob::compared)
@@ -206,23 +207,23 @@ final class DrillJob implements Job {
 
     /// Converts a drill record into a job result.
     ///
-    /// @param damage corruption that the drill found in the store
+    /// @param corruption corruption that the drill found in the store
     /// @throws OperatorException if the drill should be retried before its next scheduled time
-    static Outcome outcome(DrillRecord drill, Optional<OperatorException> damage) {
-        if (damage.isPresent()) {
+    static Outcome outcome(DrillRecord drill, Optional<OperatorException> corruption) {
+        if (corruption.isPresent()) {
             // The error's own remedy applies to a restore, not to a drill.
-            return Outcome.found(
-                    "FAILED: " + damage.get().problem(),
+            return Outcome.warning(
+                    "FAILED: " + corruption.get().problem(),
                     "quorate backup now -c " + drill.cluster());
         }
         var remedy = "quorate dr status -c " + drill.cluster();
         if (drill.passed()) {
-            return Outcome.well(
+            return Outcome.succeeded(
                     "passed: revision %d, %s verified, recovery time %s"
                             .formatted(
                                     drill.revision(),
                                     Text.count(drill.keys(), "key"),
-                                    Text.seconds(drill.took().total())));
+                                    Text.seconds(drill.phases().total())));
         }
         if (!compared(drill)) {
             throw new OperatorException(
@@ -232,6 +233,6 @@ final class DrillJob implements Job {
                     "The cluster was not changed.",
                     remedy);
         }
-        return Outcome.found("FAILED: " + drill.problem().orElseThrow(), remedy);
+        return Outcome.warning("FAILED: " + drill.problem().orElseThrow(), remedy);
     }
 }

@@ -8,7 +8,7 @@ import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.certs.AutomaticRenewal;
 import dev.quorate.app.status.RecoveryStatus;
 import dev.quorate.backup.capture.SnapshotBackup;
-import dev.quorate.backup.capture.SnapshotBackup.Captured;
+import dev.quorate.backup.capture.SnapshotBackup.Result;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.TransferListener;
@@ -40,22 +40,22 @@ public final class Jobs {
     private final AppContext app;
     private final ClusterReconciler.Binaries binaries;
     private final AgeIdentities identities;
-    private final StateDirectory home;
+    private final StateDirectory stateDirectory;
     private final InstantSource clock;
 
     /// Limits concurrent scans. The daemon scans all clusters at startup, and each catalog takes
     /// memory.
-    private final Semaphore surveys = new Semaphore(4);
+    private final Semaphore scans = new Semaphore(4);
 
     private Jobs(
             AppContext app,
             ClusterReconciler.Binaries binaries,
             AgeIdentities identities,
-            StateDirectory home) {
+            StateDirectory stateDirectory) {
         this.app = app;
         this.binaries = binaries;
         this.identities = identities;
-        this.home = home;
+        this.stateDirectory = stateDirectory;
         this.clock = app.clock();
     }
 
@@ -69,32 +69,32 @@ public final class Jobs {
         return new Jobs(app, binaries, identities, app.stateDirectory());
     }
 
-    public DaemonJobs duties() throws IOException {
+    public DaemonJobs forDaemon() throws IOException {
         return new DaemonJobs(
-                byKind(),
-                this::survey,
+                byType(),
+                this::scan,
                 new AutomaticRenewal(clock),
                 cluster -> RecoveryStatus.of(cluster, clock.instant()).restorable(),
                 BuildVersion.read());
     }
 
-    public Map<JobType, Job> byKind() {
+    public Map<JobType, Job> byType() {
         return Map.of(
                 JobType.SNAPSHOT, this::snapshot,
-                JobType.RETENTION, new PruneJob(home, clock),
-                JobType.VERIFICATION, new VerificationJob(home, clock),
+                JobType.RETENTION, new PruneJob(stateDirectory, clock),
+                JobType.VERIFICATION, new VerificationJob(stateDirectory, clock),
                 JobType.DRILL, new DrillJob(app, binaries, identities));
     }
 
     private Outcome snapshot(Task task) throws IOException, InterruptedException {
         var cluster = task.cluster();
-        try (var opened = ClusterStore.open(home, cluster)) {
+        try (var opened = ClusterStore.open(stateDirectory, cluster)) {
             var finished =
                     task.interruptedAt().isPresent()
                             ? takenSince(opened, cluster, task.interruptedAt().get())
                             : Optional.<Backup>empty();
             if (finished.isPresent()) {
-                return Outcome.well(
+                return Outcome.succeeded(
                         "backup %s was completed by the interrupted run"
                                 .formatted(finished.get().id()));
             }
@@ -102,33 +102,33 @@ public final class Jobs {
             var captured =
                     new SnapshotBackup(
                                     cluster,
-                                    opened.backups(),
+                                    opened.repository(),
                                     BuildVersion.read(),
                                     clock,
                                     TransferListener.none())
-                            .run(task.hold(), opened.address());
+                            .run(task.lock(), opened.address());
             return outcome(captured);
         }
     }
 
     /// Converts a backup into a job result. A member with corrupt data is a warning, because
     /// nothing else detects it. An unresponsive member is already reported elsewhere.
-    static Outcome outcome(Captured captured) {
+    static Outcome outcome(Result captured) {
         var manifest = captured.manifest();
         if (manifest.suspect()) {
-            return Outcome.found(
+            return Outcome.warning(
                     "backup %s is suspect: %s"
                             .formatted(manifest.id(), manifest.suspicions().getFirst()),
                     "quorate backup show %s -c %s".formatted(manifest.id(), manifest.cluster()));
         }
-        var damaged = captured.damaged();
+        var damaged = captured.corruptSource();
         if (damaged.isPresent()) {
-            return Outcome.found(
+            return Outcome.warning(
                     "backup %s was created, but %s"
                             .formatted(manifest.id(), damaged.get().problem()),
                     damaged.get().remedy());
         }
-        return Outcome.well(
+        return Outcome.succeeded(
                 "backup %s, revision %d, %s stored%s"
                         .formatted(
                                 manifest.id(),
@@ -143,50 +143,51 @@ public final class Jobs {
     private static Optional<Backup> takenSince(ClusterStore opened, Cluster cluster, Instant since)
             throws IOException {
         var key = cluster.pki().signer().verifyingKey();
-        return opened.backups().catalogue().backups().stream()
+        return opened.repository().catalog().backups().stream()
                 .filter(backup ->
-                        backup.choosable(key) && !backup.manifest().takenAt().isBefore(since))
+                        backup.selectable(key) && !backup.manifest().takenAt().isBefore(since))
                 .max(Comparator.comparing(Backup::id));
     }
 
     /// Lists the store and saves a [RepositorySummary].
     ///
     /// @throws OperatorException if the store is unreachable
-    public void survey(Cluster cluster) throws IOException, InterruptedException {
+    public void scan(Cluster cluster) throws IOException, InterruptedException {
         // Skip this scan if a hanging store holds the permits. Another scan follows soon.
-        if (!surveys.tryAcquire(1, TimeUnit.MINUTES)) {
+        if (!scans.tryAcquire(1, TimeUnit.MINUTES)) {
             return;
         }
         try {
-            surveyNow(cluster);
+            scanNow(cluster);
         } finally {
-            surveys.release();
+            scans.release();
         }
     }
 
-    private void surveyNow(Cluster cluster) throws IOException {
+    private void scanNow(Cluster cluster) throws IOException {
         var key = cluster.pki().signer().verifyingKey();
-        try (var opened = ClusterStore.open(home, cluster)) {
+        try (var opened = ClusterStore.open(stateDirectory, cluster)) {
             // Take the time first: objects that are uploaded during the listing may be missing from
             // it.
             var listedAt = clock.instant();
-            var catalogue = opened.backups().catalogue();
-            var log = opened.log(cluster).catalogue();
-            var route = new RestorableCatalog(catalogue, log, Optional.of(key)).newest();
+            var catalog = opened.repository().catalog();
+            var log = opened.log(cluster).catalog();
+            var chain = new RestorableCatalog(catalog, log, Optional.of(key)).newest();
             var restore =
-                    route.isPresent()
-                            ? measured(route.get(), opened, cluster.spec().members())
+                    chain.isPresent()
+                            ? estimateRestoreTime(chain.get(), opened, cluster.spec().members())
                             : Optional.<Duration>empty();
-            RepositorySummary.of(
-                            catalogue, log, key, restore, listedAt, opened.address().identity())
+            RepositorySummary.of(catalog, log, key, restore, listedAt, opened.address().identity())
                     .write(cluster.state());
         }
     }
 
     /// Estimates the restore time. Returns empty if there are no measurements to base it on.
-    private Optional<Duration> measured(RestoreChain route, ClusterStore from, int members) {
+    private Optional<Duration> estimateRestoreTime(
+            RestoreChain chain, ClusterStore from, int members) {
         var estimate =
-                RestoreRates.read(home.root()).estimate(route, from.address().toString(), members);
+                RestoreRates.read(stateDirectory.root())
+                        .estimate(chain, from.address().toString(), members);
         return estimate.firstGuess() ? Optional.empty() : Optional.of(estimate.phases().total());
     }
 }

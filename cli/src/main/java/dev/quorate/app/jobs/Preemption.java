@@ -14,48 +14,48 @@ import java.util.concurrent.TimeUnit;
 /// daemon jobs that can start over.
 final class Preemption implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Preemption.class);
-    private static final long LOOK_MILLIS = 500;
+    private static final long POLL_MILLIS = 500;
 
-    private final LockManager holds;
-    private final Thread working = Thread.currentThread();
+    private final LockManager locks;
+    private final Thread worker = Thread.currentThread();
     private final CountDownLatch finished = new CountDownLatch(1);
-    private boolean asked;
-    private boolean ended;
+    private boolean preempted;
+    private boolean closed;
 
-    private Preemption(LockManager holds) {
-        this.holds = holds;
+    private Preemption(LockManager locks) {
+        this.locks = locks;
     }
 
-    static Preemption over(LockManager holds) {
-        var giving = new Preemption(holds);
-        Thread.ofVirtual().name("preemption").start(giving::look);
-        return giving;
+    static Preemption watch(LockManager locks) {
+        var preemption = new Preemption(locks);
+        Thread.ofVirtual().name("preemption").start(preemption::poll);
+        return preemption;
     }
 
-    private void look() {
+    private void poll() {
         try {
-            while (!finished.await(LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
+            while (!finished.await(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
                 if (claimed()) {
                     endWork();
                     return;
                 }
             }
-        } catch (InterruptedException told) {
+        } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
     }
 
     /// Interrupts the job unless it has finished, because the thread may then be doing other work.
     private synchronized void endWork() {
-        if (!ended) {
-            asked = true;
-            working.interrupt();
+        if (!closed) {
+            preempted = true;
+            worker.interrupt();
         }
     }
 
     private boolean claimed() {
         try {
-            return holds.claimant(Role.REVIEW).isPresent();
+            return locks.claimant(Role.VERIFY).isPresent();
         } catch (IOException unreadable) {
             LOG.debug("Cannot check for waiting commands", unreadable);
             return false;
@@ -63,15 +63,15 @@ final class Preemption implements AutoCloseable {
     }
 
     /// Returns whether a command preempted the job.
-    synchronized boolean asked() {
-        return asked;
+    synchronized boolean preempted() {
+        return preempted;
     }
 
     @Override
     public synchronized void close() {
-        ended = true;
+        closed = true;
         finished.countDown();
-        if (asked) {
+        if (preempted) {
             var _ = Thread.interrupted();
         }
     }

@@ -11,24 +11,24 @@ import java.time.InstantSource;
 
 /// Applies the retention policy, as `backup prune` does. If more than half of the backups have
 /// expired, it removes them over several runs and reports a warning.
-record PruneJob(StateDirectory home, InstantSource clock) implements Job {
+record PruneJob(StateDirectory stateDirectory, InstantSource clock) implements Job {
     @Override
     public Outcome run(Task task) throws IOException, InterruptedException {
         var cluster = task.cluster();
-        try (var opened = ClusterStore.open(home, cluster)) {
-            opened.backups()
-                    .refuseOthers(cluster.record().uid(), cluster.pki().signer().verifyingKey());
+        try (var opened = ClusterStore.open(stateDirectory, cluster)) {
+            opened.repository()
+                    .requireOwner(cluster.record().uid(), cluster.pki().signer().verifyingKey());
             var pruner =
                     new Pruner(
-                            opened.backups(),
+                            opened.repository(),
                             opened.log(cluster),
                             cluster.pki().signer(),
                             ClusterStore.retention(cluster),
                             clock);
             task.begin().begin();
-            var done = pruner.run(task::checkAndGiveWay);
-            if (done.equals(Pruner.Done.NOTHING)) {
-                return Outcome.well("nothing to remove");
+            var done = pruner.run(task::checkLockAndYield);
+            if (done.equals(Pruner.Result.NOTHING)) {
+                return Outcome.succeeded("nothing to remove");
             }
             var removed =
                     "removed %s and %s, freed %s"
@@ -36,11 +36,11 @@ record PruneJob(StateDirectory home, InstantSource clock) implements Job {
                                     Text.count(done.backups().size(), "backup"),
                                     Text.count(done.segments(), "segment"),
                                     Text.size(done.bytes()));
-            return done.waiting() == 0
-                    ? Outcome.well(removed)
-                    : Outcome.found(
+            return done.postponed() == 0
+                    ? Outcome.succeeded(removed)
+                    : Outcome.warning(
                             "%s; more than half of the backups had expired, so later runs will remove the remaining %d"
-                                    .formatted(removed, done.waiting()),
+                                    .formatted(removed, done.postponed()),
                             "quorate backup prune -c %s --dry-run".formatted(cluster.name()));
         }
     }

@@ -8,5 +8,5 @@ import java.io.IOException;
 /// for the store.
 @FunctionalInterface
 public interface RepositoryScanner {
-    void make(Cluster cluster) throws IOException, InterruptedException;
+    void scan(Cluster cluster) throws IOException, InterruptedException;
 }

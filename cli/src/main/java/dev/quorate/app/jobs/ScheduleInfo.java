@@ -52,12 +52,12 @@ public record ScheduleInfo(
             return new Run(
                     run.slot(),
                     run.reason(),
-                    run.begunAt(),
+                    run.startedAt(),
                     run.endedAt(),
                     run.result(),
-                    run.note(),
+                    run.message(),
                     unlessEmpty(run.remedy()),
-                    run.person());
+                    run.user());
         }
 
         public boolean succeeded() {
@@ -67,30 +67,31 @@ public record ScheduleInfo(
 
     static ScheduleInfo of(Schedule schedule, List<JobRun> history, int runs, Instant now) {
         var name = schedule.kind().text();
-        var status = schedule.standing();
+        var status = schedule.status();
         var own = history.stream().filter(run -> run.kind().equals(name)).map(Run::of).toList();
         return new ScheduleInfo(
                 name,
-                schedule.kind().meaning(),
-                schedule.timetable().cron().text(),
-                schedule.timetable().zone().getId(),
+                schedule.kind().description(),
+                schedule.cronSchedule().cron().text(),
+                schedule.cronSchedule().zone().getId(),
                 state(schedule, now),
                 schedule.nextAfter(now),
                 status.failures(),
                 unlessEmpty(status.waitingFor()),
-                status.good()
+                status.lastSuccess()
                         .map(run ->
-                                new Success(run.slot(), run.begunAt(), run.endedAt(), run.note())),
+                                new Success(
+                                        run.slot(), run.startedAt(), run.endedAt(), run.message())),
                 status.problem()
                         .map(run -> new Problem(run.slot(), run.at(), run.text(), run.remedy())),
-                schedule.order()
+                schedule.pauseState()
                         .pause()
-                        .map(pause -> new Pause(pause.person(), pause.reason(), pause.since())),
+                        .map(pause -> new Pause(pause.user(), pause.reason(), pause.since())),
                 own.subList(Math.max(0, own.size() - runs), own.size()));
     }
 
     private static String state(Schedule schedule, Instant now) {
-        var status = schedule.standing();
+        var status = schedule.status();
         return switch (schedule.at(now)) {
             case ScheduleDecision.Paused _ -> "paused";
             case ScheduleDecision.Never _ -> "expired";

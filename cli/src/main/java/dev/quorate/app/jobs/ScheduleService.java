@@ -81,7 +81,7 @@ public record ScheduleService(AppContext app) {
             for (var schedule : schedules) {
                 var at = schedule.nextAfter(app.clock().instant());
                 for (int i = 0; i < count && at.isPresent(); i++) {
-                    var local = at.get().atZone(schedule.timetable().zone());
+                    var local = at.get().atZone(schedule.cronSchedule().zone());
                     runs.add(
                             new Upcoming(
                                     schedule.kind().text(),
@@ -102,7 +102,7 @@ public record ScheduleService(AppContext app) {
             var schedule = find(cluster, name);
             var pause = new SchedulePause.Pause(caller.user(), reason, app.clock().instant());
             new ScheduleRecords(cluster.state())
-                    .write(schedule.kind(), schedule.order().paused(pause));
+                    .write(schedule.kind(), schedule.pauseState().paused(pause));
             return new Paused(cluster.name(), schedule.kind().text(), true);
         }
     }
@@ -111,17 +111,17 @@ public record ScheduleService(AppContext app) {
         try (var cluster = app.open(clusterName);
                 var _ = app.stateDirectory().lock()) {
             var schedule = find(cluster, name);
-            var paused = schedule.order().pause().isPresent();
+            var paused = schedule.pauseState().pause().isPresent();
             var now = app.clock().instant();
             if (paused) {
                 new ScheduleRecords(cluster.state())
-                        .write(schedule.kind(), schedule.order().resumed(now));
+                        .write(schedule.kind(), schedule.pauseState().resumed(now));
             }
             return new Resumed(
                     cluster.name(),
                     schedule.kind().text(),
                     false,
-                    schedule.timetable().nextAfter(now),
+                    schedule.cronSchedule().nextAfter(now),
                     paused);
         }
     }
@@ -137,12 +137,12 @@ public record ScheduleService(AppContext app) {
         try (var cluster = app.open(clusterName)) {
             var type = find(cluster, name).kind();
             var jobs = Jobs.of(app, version -> app.binaries(version, progress), AgeIdentities.NONE);
-            var job = Objects.requireNonNull(jobs.byKind().get(type));
+            var job = Objects.requireNonNull(jobs.byType().get(type));
             var run =
                     new ScheduleRunner(cluster, type, job, caller.user(), app.clock())
                             .runNow(lockTimeout);
             try {
-                jobs.survey(cluster);
+                jobs.scan(cluster);
             } catch (OperatorException | IOException e) {
                 // The job itself has completed, so its result is still reported.
                 progress.note(

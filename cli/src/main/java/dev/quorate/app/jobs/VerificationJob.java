@@ -9,7 +9,7 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.verify.RepositoryCheck;
-import dev.quorate.backup.verify.RepositoryCheck.Known;
+import dev.quorate.backup.verify.RepositoryCheck.LocalState;
 import dev.quorate.backup.verify.VerifyOptions;
 import dev.quorate.manager.spec.ClusterSpec.VerificationSettings;
 import dev.quorate.manager.state.file.StateDirectory;
@@ -19,7 +19,7 @@ import java.time.InstantSource;
 import java.util.Optional;
 
 /// Verifies a share of the stored data, as `backup verify --share` does.
-record VerificationJob(StateDirectory home, InstantSource clock) implements Job {
+record VerificationJob(StateDirectory stateDirectory, InstantSource clock) implements Job {
     private static final int ALL_PERCENT = 100;
 
     @Override
@@ -31,27 +31,28 @@ record VerificationJob(StateDirectory home, InstantSource clock) implements Job 
                         .verification()
                         .map(VerificationSettings::sharePercent)
                         .orElse(ALL_PERCENT);
-        try (var opened = ClusterStore.open(home, cluster)) {
+        try (var opened = ClusterStore.open(stateDirectory, cluster)) {
             var key = cluster.pki().signer();
             task.begin().begin();
             var check =
                     new RepositoryCheck(
-                            opened.backups(),
+                            opened.repository(),
                             opened.log(cluster),
                             key.verifyingKey(),
                             new VerifyOptions(
                                     Optional.of(key),
                                     BuildVersion.read(),
                                     clock,
-                                    task::checkAndGiveWay),
-                            Known.of(
-                                    cluster.state(), LastBackup.highest(cluster, opened.address())),
+                                    task::checkLockAndYield),
+                            LocalState.of(
+                                    cluster.state(),
+                                    LastBackup.highWatermark(cluster, opened.address())),
                             ScratchDirectory.at(cluster.state().scratch()),
                             TransferListener.none());
             var report = check.run(percent, VerificationLevel.HASHKV);
             if (!report.ok()) {
                 var first = report.problems().getFirst();
-                return Outcome.found(
+                return Outcome.warning(
                         "verification found %s, starting with %s: %s"
                                 .formatted(
                                         Text.count(report.problems().size(), "problem"),
@@ -59,7 +60,7 @@ record VerificationJob(StateDirectory home, InstantSource clock) implements Job 
                                         first.problem()),
                         "quorate backup verify --all --level hashkv -c " + cluster.name());
             }
-            return Outcome.well(
+            return Outcome.succeeded(
                     "verified %s and %s"
                             .formatted(
                                     Text.count(report.verdicts().size(), "backup"),

@@ -31,23 +31,23 @@ public record DrillService(AppContext app, BackupScope scope) {
     /// A planned drill.
     public record Plan(RestorePlan restore, RestoreSource source) {
         public EtcdVersion version() {
-            return restore.shape().version();
+            return restore.options().version();
         }
     }
 
     /// Plans a drill of a cluster in the state directory.
     public Plan plan(RestoreTarget target, ProgressListener progress)
             throws IOException, InterruptedException {
-        var trust = new TrustedSigners.Known(scope.trusted().orElseThrow());
+        var trust = new TrustedSigners.Known(scope.trustedKey().orElseThrow());
         var sources = RestoreSources.of(scope, trust, app.clock(), progress);
-        var point = sources.chooser().choose(target).orThrow();
+        var point = sources.resolver().resolve(target).orThrow();
         var options =
                 new RebuildOptions(
                         RevisionBump.beyond(sources.highestRevision()),
                         false,
                         RestorePlanner.backupVersion(point));
         // A drill must report corruption, not work around it.
-        return new Plan(new RestorePlan(point, options), sources.archive(target).withoutOthers());
+        return new Plan(new RestorePlan(point, options), sources.source(target).withoutFallback());
     }
 
     /// Runs a drill with progress for a user. The caller then calls [#record].
@@ -57,7 +57,7 @@ public record DrillService(AppContext app, BackupScope scope) {
             Plan plan, int members, Duration timeout, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
         var settings =
-                new DrillRunner.Setting(
+                new DrillRunner.Settings(
                         members,
                         app.binaries(plan.version(), progress),
                         app.ports(),
@@ -81,23 +81,24 @@ public record DrillService(AppContext app, BackupScope scope) {
         }
     }
 
-    public DrillRecord run(Plan plan, DrillRunner.Setting settings, DrillRunner.Listeners listeners)
+    public DrillRecord run(
+            Plan plan, DrillRunner.Settings settings, DrillRunner.Listeners listeners)
             throws IOException, InterruptedException {
-        return new DrillRunner(scope.home(), plan.source(), plan.restore(), settings)
+        return new DrillRunner(scope.stateDirectory(), plan.source(), plan.restore(), settings)
                 .run(listeners);
     }
 
     /// Stores the result, raises the backup's verification level, and updates restore estimates.
     public void record(Plan plan, DrillRecord drill) throws IOException, InterruptedException {
         save(drill);
-        var chain = plan.restore().choice().route();
+        var chain = plan.restore().point().chain();
         var verification = verification(drill, chain.base().manifest());
         if (verification.isPresent()) {
-            scope.backups()
+            scope.repository()
                     .record(verification.get(), scope.cluster().orElseThrow().pki().signer());
         }
         if (drill.passed()) {
-            RestoreService.recordRates(scope, chain, drill.members(), drill.took());
+            RestoreService.recordRates(scope, chain, drill.members(), drill.phases());
         }
     }
 
@@ -124,23 +125,23 @@ public record DrillService(AppContext app, BackupScope scope) {
                         VerificationLevel.RESTORED,
                         Optional.empty(),
                         Optional.of(
-                                new VerificationEvidence.Drilled(
+                                new VerificationEvidence.Restored(
                                         drill.etcdVersion(),
                                         drill.revision(),
                                         drill.keys(),
-                                        drill.took().total().toMillis())),
+                                        drill.phases().total().toMillis())),
                         drill.toolVersion(),
                         drill.at()));
     }
 
     /// Returns up to `limit` of the most recent drills.
     public DrillResult.History history(int limit, ProgressListener progress) throws IOException {
-        scope.tellTrust(progress);
+        scope.reportUnverifiedSigner(progress);
         var drills =
-                scope.trusted().isEmpty()
+                scope.trustedKey().isEmpty()
                         ? List.<DrillRecord>of()
                         : DrillRecords.open(scope.store(), scope.name())
-                                .newest(scope.trusted().get(), limit);
+                                .newest(scope.trustedKey().get(), limit);
         var now = app.clock().instant();
         return new DrillResult.History(
                 drills.stream().map(DrillResult::of).toList(),

@@ -95,7 +95,7 @@ public record KeyRestoreJournal(
     private String command(String into) {
         return commandPrefix(into)
                 + policy.name().toLowerCase(Locale.ROOT)
-                + ShellText.behind(accessArguments);
+                + ShellText.arguments(accessArguments);
     }
 
     /// Returns the command up to the conflict policy. It includes the lineage, because another

@@ -93,7 +93,7 @@ public record KeyRestoreService(AppContext app, BackupScope scope, TrustedSigner
     public Selection select(RestoreTarget target, KeyScope keys, ProgressListener progress)
             throws IOException, InterruptedException {
         var sources = RestoreSources.of(scope, trust, app.clock(), progress);
-        var point = sources.chooser().choose(target).orThrow();
+        var point = sources.resolver().resolve(target).orThrow();
         try (var transfer = progress.transfer()) {
             var inputs = sources.fetch(point, transfer);
             try {
@@ -160,7 +160,7 @@ public record KeyRestoreService(AppContext app, BackupScope scope, TrustedSigner
                 cluster,
                 keys,
                 journal,
-                (_, restorer) -> new Plan(cluster, keys, restorer.survey(), journal));
+                (_, restorer) -> new Plan(cluster, keys, restorer.diff(), journal));
     }
 
     /// Writes the keys, and closes the journal entries of killed runs of the same restore.

@@ -17,9 +17,9 @@ public record PhaseTimes(
         return new PhaseTimes(
                 phases.fetch(),
                 phases.rebuild(),
-                phases.place(),
+                phases.install(),
                 phases.start(),
-                phases.prove(),
+                phases.verify(),
                 phases.total());
     }
 

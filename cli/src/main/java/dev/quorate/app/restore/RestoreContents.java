@@ -17,8 +17,8 @@ public record RestoreContents(
         return new RestoreContents(
                 summary.keys(),
                 summary.leases(),
-                summary.leasesMade(),
-                summary.leasesAssumed(),
+                summary.leasesRecreated(),
+                summary.leasesWithDefaultTtl(),
                 summary.alarms(),
                 summary.encryptionKeys());
     }

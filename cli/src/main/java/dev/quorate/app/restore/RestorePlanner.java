@@ -40,13 +40,13 @@ record RestorePlanner(AppContext app, RestoreRequest request) {
             return Optional.of(
                     new Unfinished(
                             cluster.spec(),
-                            cluster.begun(),
+                            cluster.hasSteps(),
                             RestoreCheckpoint.read(cluster.state())));
         }
     }
 
     RestorePlan plan(RestoreSources sources) throws IOException, InterruptedException {
-        return plan(sources, sources.chooser().choose(request.target()).orThrow());
+        return plan(sources, sources.resolver().resolve(request.target()).orThrow());
     }
 
     RestorePlan plan(RestoreSources sources, RestorePoint point) throws IOException {
@@ -65,13 +65,13 @@ record RestorePlanner(AppContext app, RestoreRequest request) {
         }
         var checkpoint = unfinished.checkpoint().get();
         var target = request.target();
-        boolean sameRequest = checkpoint.from(source) && checkpoint.asks(target);
-        if (!checkpoint.binds()) {
+        boolean sameRequest = checkpoint.hasSource(source) && checkpoint.hasTarget(target);
+        if (!checkpoint.isFinal()) {
             return sameRequest
                     ? plan(
                             sources,
-                            sources.chooser()
-                                    .again(
+                            sources.resolver()
+                                    .resume(
                                             target,
                                             new LineageId(checkpoint.lineage()),
                                             checkpoint.revision()))
@@ -94,15 +94,15 @@ record RestorePlanner(AppContext app, RestoreRequest request) {
                             + spec.name());
         }
         return new RestorePlan(
-                sources.chooser().again(target, checkpoint.base(), checkpoint.revision()),
+                sources.resolver().resume(target, checkpoint.base(), checkpoint.revision()),
                 new RebuildOptions(checkpoint.bump(), checkpoint.historyKept(), spec.version()));
     }
 
     /// Returns the plan for the etcd version in the spec.
     static RestorePlan forSpec(ClusterSpec spec, RestorePlan plan) {
-        var options = plan.shape();
+        var options = plan.options();
         return new RestorePlan(
-                plan.choice(),
+                plan.point(),
                 new RebuildOptions(options.bump(), options.historyKept(), spec.version()));
     }
 
@@ -131,7 +131,7 @@ record RestorePlanner(AppContext app, RestoreRequest request) {
                         "Nothing was changed.",
                         "use --as %s, or change metadata.name in the file".formatted(spec.name()));
             }
-            VersionCompatibility.check(backupVersion(plan.choice()), spec.version());
+            VersionCompatibility.check(backupVersion(plan.point()), spec.version());
             return spec;
         }
         var recipients =
@@ -139,21 +139,19 @@ record RestorePlanner(AppContext app, RestoreRequest request) {
                         .map(spec -> spec.backup().recipients())
                         .filter(latest -> !latest.isEmpty())
                         .or(() ->
-                                plan.choice()
-                                        .route()
+                                plan.point()
+                                        .chain()
                                         .base()
                                         .manifest()
-                                        .seal()
-                                        .map(Manifest.Seal::recipients))
+                                        .encryption()
+                                        .map(Manifest.Encryption::recipients))
                         .orElse(List.of());
         var generated =
-                new LocalClusterSpec(
-                                app.ports(),
-                                LocalClusterSpec.portsOf(app.clusters().specifications()))
+                new LocalClusterSpec(app.ports(), LocalClusterSpec.portsOf(app.clusters().specs()))
                         .create(
                                 name,
                                 cluster.localMembers(),
-                                plan.shape().version(),
+                                plan.options().version(),
                                 app.stateDirectory().root().resolve("data").resolve(name))
                         .withRecipients(recipients);
         long sourceQuota = sourceSpec.map(spec -> spec.etcd().quotaBytes()).orElse(0L);
@@ -163,6 +161,6 @@ record RestorePlanner(AppContext app, RestoreRequest request) {
     }
 
     static EtcdVersion backupVersion(RestorePoint point) {
-        return EtcdVersion.parse(point.route().base().manifest().etcdVersion());
+        return EtcdVersion.parse(point.chain().base().manifest().etcdVersion());
     }
 }

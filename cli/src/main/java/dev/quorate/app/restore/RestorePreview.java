@@ -53,11 +53,11 @@ public sealed interface RestorePreview {
                 RestoreRates.Estimate estimate,
                 Optional<RestoreContents> contents,
                 Optional<InspectionSkipped> skipped) {
-            var point = plan.choice();
-            var chain = point.route();
+            var point = plan.point();
+            var chain = point.chain();
             var manifest = chain.base().manifest();
             var lineage = point.lineage().text();
-            var notAfter = point.moment().map(RevisionTime::notAfter);
+            var notAfter = point.time().map(RevisionTime::notAfter);
             var time =
                     manifest.revision() == point.revision()
                             ? notAfter.or(() -> Optional.of(manifest.takenAt()))
@@ -74,7 +74,7 @@ public sealed interface RestorePreview {
                             point.target().requested(),
                             Optional.of(point.revision()),
                             time,
-                            point.moment().map(RevisionTime::notBefore),
+                            point.time().map(RevisionTime::notBefore),
                             notAfter),
                     lineage,
                     new Base(
@@ -153,7 +153,7 @@ public sealed interface RestorePreview {
     /// The expected duration; `firstGuess` if no similar restore has been measured.
     record Estimate(@JsonUnwrapped PhaseTimes phases, boolean firstGuess) {}
 
-    /// The changes that are not restored; see [RestorePoint.Lost].
+    /// The changes that are not restored; see [RestorePoint.DataLoss].
     record Lost(
             Optional<Long> fromRevision,
             Optional<Long> toRevision,

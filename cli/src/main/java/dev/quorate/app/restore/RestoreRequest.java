@@ -41,13 +41,13 @@ public record RestoreRequest(
         if (keepHistory) {
             return RevisionBump.historyKept();
         }
-        return noBump ? RevisionBump.leftOut() : RevisionBump.beyond(highestRevision);
+        return noBump ? RevisionBump.disabled() : RevisionBump.beyond(highestRevision);
     }
 
     List<String> caveats(RestorePlan plan) {
-        var caveats = new ArrayList<>(plan.caveats());
+        var caveats = new ArrayList<>(plan.warnings());
         if (destination instanceof NewCluster cluster) {
-            caveats.addAll(plan.clusterCaveats(cluster.caDirectory().isEmpty()));
+            caveats.addAll(plan.clusterWarnings(cluster.caDirectory().isEmpty()));
         }
         return caveats;
     }

@@ -54,7 +54,7 @@ public record RestoreResult(
                             file.revision(),
                             file.compactRevision(),
                             Integer.toUnsignedString(file.hashKv())),
-                    snapshot.mark().map(Sample::of));
+                    snapshot.sample().map(Sample::of));
         }
     }
 
@@ -75,7 +75,7 @@ public record RestoreResult(
     }
 
     static RestoreResult of(RestoreReport report) {
-        var verified = report.proof();
+        var verified = report.verification();
         return new RestoreResult(
                 Optional.of(report.cluster()),
                 Optional.empty(),
@@ -83,10 +83,10 @@ public record RestoreResult(
                 verified.revision(),
                 report.members(),
                 Verification.of(
-                        report.store(),
-                        verified.asFile(),
+                        report.snapshot(),
+                        verified.matchesSnapshot(),
                         Optional.of("%016x".formatted(verified.clusterId()))),
-                RestoreContents.of(report.store().insight()),
+                RestoreContents.of(report.snapshot().contents()),
                 PhaseTimes.of(report.phases()));
     }
 
@@ -97,8 +97,8 @@ public record RestoreResult(
                 lineage.text(),
                 snapshot.rebuilt().report().revision(),
                 0,
-                Verification.of(snapshot, snapshot.mark().isPresent(), Optional.empty()),
-                RestoreContents.of(snapshot.insight()),
+                Verification.of(snapshot, snapshot.sample().isPresent(), Optional.empty()),
+                RestoreContents.of(snapshot.contents()),
                 PhaseTimes.of(phases));
     }
 }

@@ -54,7 +54,7 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
             RestoreRequest request, boolean inspect, ProgressListener progress)
             throws IOException, InterruptedException {
         var sources = RestoreSources.of(scope, trust, app.clock(), progress);
-        var resolution = sources.chooser().choose(request.target());
+        var resolution = sources.resolver().resolve(request.target());
         if (resolution instanceof Resolution.Unreachable unreachable) {
             return RestorePreview.Unreachable.of(request.target(), unreachable);
         }
@@ -63,14 +63,14 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
         var plan = planner.plan(sources, point);
         int members = 0;
         if (request.destination() instanceof NewCluster cluster) {
-            var spec = planner.spec(cluster, scope.former(), plan, progress);
+            var spec = planner.spec(cluster, scope.storedSpec(), plan, progress);
             plan = RestorePlanner.forSpec(spec, plan);
             members = spec.members();
         }
-        var chain = point.route();
+        var chain = point.chain();
         var skipped =
                 InspectionSkipped.of(
-                        scope.backups().openable(chain.base().manifest()),
+                        scope.repository().decryptable(chain.base().manifest()),
                         chain.storedBytes(),
                         inspect);
         if (skipped.isPresent()) {
@@ -80,7 +80,8 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
                 var inputs = sources.fetch(point, transfer)) {
             var contents = RestoreContents.of(ContentSummary.of(inputs));
             var fetched =
-                    new RestorePlan(sources.chooser().by(point, inputs.route()), plan.shape());
+                    new RestorePlan(
+                            sources.resolver().withChain(point, inputs.chain()), plan.options());
             return describe(request, fetched, members, Optional.of(contents), skipped);
         }
     }
@@ -103,7 +104,7 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
     private Plan planFile(RestoreRequest request, RestoreSources sources, Path file)
             throws IOException, InterruptedException {
         var plan = new RestorePlanner(app, request).plan(sources);
-        scope.backups().requireOpenable(plan.choice().route().base().manifest());
+        scope.repository().requireDecryptable(plan.point().chain().base().manifest());
         if (Files.exists(file)) {
             throw new OperatorException(
                     Failure.REFUSED,
@@ -128,14 +129,14 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
             throws IOException, InterruptedException {
         var planner = new RestorePlanner(app, request);
         var unfinished = planner.unfinished(cluster.name());
-        app.clusters().requireNoneAlive(cluster.name());
+        app.clusters().requireNameUnused(cluster.name());
         var plan =
                 unfinished.isPresent()
                         ? planner.resume(sources, scope.name(), unfinished.get())
                         : planner.plan(sources);
-        scope.backups().requireOpenable(plan.choice().route().base().manifest());
+        scope.repository().requireDecryptable(plan.point().chain().base().manifest());
         var begun = unfinished.filter(Unfinished::begun);
-        var sourceSpec = scope.former();
+        var sourceSpec = scope.storedSpec();
         var spec =
                 begun.isPresent()
                         ? begun.get().spec()
@@ -157,8 +158,8 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
             Optional<RestoreContents> contents,
             Optional<InspectionSkipped> skipped) {
         var estimate =
-                RestoreRates.read(scope.home().root())
-                        .estimate(plan.choice().route(), scope.address().toString(), members);
+                RestoreRates.read(scope.stateDirectory().root())
+                        .estimate(plan.point().chain(), scope.address().toString(), members);
         return RestorePreview.Reachable.of(request, plan, members, estimate, contents, skipped);
     }
 
@@ -185,15 +186,12 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
             ProgressListener progress)
             throws IOException, InterruptedException {
         var plan = planned.preview().plan();
-        var binaries = app.binaries(plan.shape().version(), progress);
+        var binaries = app.binaries(plan.options().version(), progress);
         try (var cluster = prepare(planned, destination, progress);
                 var _ = progress.resumable();
                 var transfer = progress.transfer()) {
             var report =
-                    new Restorer(
-                                    planned.sources().archive(plan.choice().target()),
-                                    plan,
-                                    app.clock())
+                    new Restorer(planned.sources().source(plan.point().target()), plan, app.clock())
                             .run(
                                     cluster,
                                     binaries,
@@ -206,7 +204,7 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
             if (!planned.resumed()) {
                 recordRates(
                         scope,
-                        report.store().route(),
+                        report.snapshot().chain(),
                         planned.preview().members(),
                         report.phases());
             }
@@ -220,7 +218,7 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
     private Cluster prepare(Plan planned, NewCluster destination, ProgressListener progress)
             throws IOException, InterruptedException {
         var plan = planned.preview().plan();
-        try (var _ = app.stateDirectory().choosingPorts()) {
+        try (var _ = app.stateDirectory().lockPorts()) {
             var spec =
                     planned.resumed()
                             ? planned.spec().orElseThrow()
@@ -247,11 +245,10 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
         var sources = planned.sources();
         var staging = ScratchDirectory.at(parent.resolve("." + file.getFileName() + ".restoring"));
         try (var transfer = progress.transfer()) {
-            var partial = staging.file();
+            var partial = staging.newFile();
             var rebuilt =
-                    new SnapshotRebuilder(
-                                    sources.archive(plan.choice().target()), plan, app.clock())
-                            .to(partial, sources.scratch(), staging, transfer);
+                    new SnapshotRebuilder(sources.source(plan.point().target()), plan, app.clock())
+                            .writeTo(partial, sources.scratch(), staging, transfer);
             Files.move(partial, file);
             var phases =
                     new Phases(
@@ -260,8 +257,8 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
                             Duration.ZERO,
                             Duration.ZERO,
                             Duration.ZERO);
-            recordRates(scope, rebuilt.store().route(), 0, phases);
-            return RestoreResult.of(file, plan.choice().lineage(), rebuilt.store(), phases);
+            recordRates(scope, rebuilt.snapshot().chain(), 0, phases);
+            return RestoreResult.of(file, plan.point().lineage(), rebuilt.snapshot(), phases);
         } finally {
             staging.removeWhenEmpty();
         }
@@ -269,7 +266,7 @@ public record RestoreService(AppContext app, BackupScope scope, TrustedSigners t
 
     /// Updates the rates from which later restores are estimated.
     static void recordRates(BackupScope scope, RestoreChain chain, int members, Phases phases) {
-        var stateRoot = scope.home().root();
+        var stateRoot = scope.stateDirectory().root();
         RestoreRates.read(stateRoot)
                 .learn(chain, scope.address().toString(), members, phases)
                 .write(stateRoot);

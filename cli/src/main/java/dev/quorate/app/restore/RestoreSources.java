@@ -46,18 +46,18 @@ public final class RestoreSources implements SnapshotHistorySearch {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
 
     private final BackupScope scope;
-    private final RestorableCatalog holdings;
+    private final RestorableCatalog catalog;
     private final Optional<ChangeLog> log;
     private final Optional<LiveRevision> live;
     private @Nullable ScratchDirectory scratch;
 
     private RestoreSources(
             BackupScope scope,
-            RestorableCatalog holdings,
+            RestorableCatalog catalog,
             Optional<ChangeLog> log,
             Optional<LiveRevision> live) {
         this.scope = scope;
-        this.holdings = holdings;
+        this.catalog = catalog;
         this.log = log;
         this.live = live;
     }
@@ -65,7 +65,7 @@ public final class RestoreSources implements SnapshotHistorySearch {
     static RestoreSources of(
             BackupScope scope, TrustedSigners trust, InstantSource clock, ProgressListener progress)
             throws IOException, InterruptedException {
-        scope.tellTrust(progress);
+        scope.reportUnverifiedSigner(progress);
         try (var _ = progress.task("Reading the backup store and the cluster")) {
             return read(scope, trust, clock);
         }
@@ -74,24 +74,26 @@ public final class RestoreSources implements SnapshotHistorySearch {
     private static RestoreSources read(BackupScope scope, TrustedSigners trust, InstantSource clock)
             throws IOException, InterruptedException {
         // Read before the backup store, because a running archiver advances it.
-        var highest = scope.highest();
-        var backups = scope.catalogue();
+        var highest = scope.highWatermark();
+        var backups = scope.catalog();
         Optional<VerifyingKey> key = trust.key(backups);
         var log = key.map(scope::log);
         var segments =
                 log.isPresent()
-                        ? log.get().catalogue()
+                        ? log.get().catalog()
                         : new LogCatalog(scope.name(), List.of(), List.of(), List.of());
         var live = live(scope, clock);
         return new RestoreSources(
                 scope,
-                new RestorableCatalog(backups, segments, key, highest, waiting(scope, live)),
+                new RestorableCatalog(
+                        backups, segments, key, highest, pendingSegments(scope, live)),
                 log,
                 live);
     }
 
     /// Ignores pending segments while the cluster has quorum, because there are always some.
-    private static int waiting(BackupScope scope, Optional<LiveRevision> live) throws IOException {
+    private static int pendingSegments(BackupScope scope, Optional<LiveRevision> live)
+            throws IOException {
         return scope.cluster().isEmpty() || live.filter(LiveRevision::certain).isPresent()
                 ? 0
                 : SpoolState.of(scope.cluster().get().state()).segments();
@@ -124,26 +126,24 @@ public final class RestoreSources implements SnapshotHistorySearch {
     /// Returns the highest known revision that clients may have seen.
     public long highestRevision() throws IOException {
         return Math.max(
-                Math.max(holdings.highestRevision(), live.map(LiveRevision::revision).orElse(0L)),
-                RelatedClusters.of(scope.home(), scope.name()).highestRevision());
+                Math.max(catalog.highestRevision(), live.map(LiveRevision::revision).orElse(0L)),
+                RelatedClusters.of(scope.stateDirectory(), scope.name()).highestRevision());
     }
 
-    public RestorePointResolver chooser() {
-        return new RestorePointResolver(holdings, new LogSearch(this::openLog), this, live);
+    public RestorePointResolver resolver() {
+        return new RestorePointResolver(catalog, new LogSearch(this::openLog), this, live);
     }
 
     /// Returns the source for a target. A named backup gets no fallback, because another backup may
     /// have different users and roles.
     ///
     /// @throws OperatorException if no signing key is trusted
-    public RestoreSource archive(RestoreTarget target) {
+    public RestoreSource source(RestoreTarget target) {
         return new RestoreSource(
-                scope.backups(),
+                scope.repository(),
                 log.orElseGet(scope::log),
-                holdings.log(),
-                target instanceof RestoreTarget.Snapshot
-                        ? Optional.empty()
-                        : Optional.of(holdings));
+                catalog.log(),
+                target instanceof RestoreTarget.Snapshot ? Optional.empty() : Optional.of(catalog));
     }
 
     /// Creates the directory on first use, so that a query creates nothing.
@@ -157,32 +157,32 @@ public final class RestoreSources implements SnapshotHistorySearch {
     /// Downloads the inputs of a restore point. The caller closes them.
     StagedInputs fetch(RestorePoint point, TransferListener listener)
             throws IOException, InterruptedException {
-        var chain = point.route();
-        scope.backups().requireOpenable(chain.base().manifest());
-        scratch().require(chain.rawBytes());
-        return StagedInputs.fetch(archive(point.target()), chain, scratch(), listener);
+        var chain = point.chain();
+        scope.repository().requireDecryptable(chain.base().manifest());
+        scratch().requireSpace(chain.rawBytes());
+        return StagedInputs.fetch(source(point.target()), chain, scratch(), listener);
     }
 
     private LogCursor openLog(LineageId lineage, long after) throws IOException {
-        return log.orElseThrow().read(holdings.log(), lineage, after, scratch());
+        return log.orElseThrow().read(catalog.log(), lineage, after, scratch());
     }
 
     @Override
     public List<LineageManifest> origins() throws IOException {
-        return holdings.trusted().isPresent()
-                ? scope.backups().lineages(holdings.trusted().get()).cards()
+        return catalog.trusted().isPresent()
+                ? scope.repository().lineages(catalog.trusted().get()).manifests()
                 : List.of();
     }
 
     @Override
-    public List<Life> lives(Manifest snapshot, byte[] key)
+    public List<Generation> generations(Manifest snapshot, byte[] key)
             throws IOException, InterruptedException {
-        scratch().require(snapshot.raw().bytes());
-        var file = scratch().file();
+        scratch().requireSpace(snapshot.raw().bytes());
+        var file = scratch().newFile();
         try {
-            scope.backups().fetch(snapshot, file, TransferListener.none());
+            scope.repository().fetch(snapshot, file, TransferListener.none());
             try (var database = SnapshotFile.open(file)) {
-                return Life.of(database.entries(), key);
+                return Generation.of(database.entries(), key);
             }
         } finally {
             Files.deleteIfExists(file);

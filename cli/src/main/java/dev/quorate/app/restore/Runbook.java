@@ -123,7 +123,7 @@ final class Runbook {
                                 .formatted(
                                         Text.time(last.at()),
                                         last.passed() ? "passed" : "**failed**",
-                                        PhaseTimes.of(last.took()).text(true)))
+                                        PhaseTimes.of(last.phases()).text(true)))
                 .orElse("**none**; the recovery time has not been measured");
     }
 

@@ -59,12 +59,12 @@ record RunbookCommands(RunbookFacts facts) {
 
     /// Returns a valid name for a cluster that is restored next to this one.
     String beside(String ending) {
-        return DnsLabel.beside(name(), ending);
+        return DnsLabel.withSuffix(name(), ending);
     }
 
     /// Returns the size of the replacement cluster.
     int members() {
-        return facts.spec().membersAnew();
+        return facts.spec().membersForNewCluster();
     }
 
     private String restored(String verb, String target, String as, int members) {

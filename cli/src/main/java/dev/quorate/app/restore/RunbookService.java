@@ -69,13 +69,13 @@ public record RunbookService(AppContext app) {
 
     private RunbookFacts.Backups backups(
             Cluster cluster, Optional<StoreAddress> store, VerifyingKey key) throws IOException {
-        try (var scope = BackupScope.named(app, cluster.name(), store)) {
-            var catalog = scope.catalogue();
-            var window = RecoveryWindow.of(catalog, scope.log().catalogue(), key);
+        try (var scope = BackupScope.openForReading(app, cluster.name(), store)) {
+            var catalog = scope.catalog();
+            var window = RecoveryWindow.of(catalog, scope.log().catalog(), key);
             return new RunbookFacts.Backups(
                     Optional.of(scope.address()),
                     catalog.backups().stream()
-                            .filter(backup -> backup.choosable(key))
+                            .filter(backup -> backup.selectable(key))
                             .max(
                                     RepositorySummary.newestAt(
                                             app.clock().instant(),

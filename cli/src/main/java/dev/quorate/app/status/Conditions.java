@@ -55,7 +55,7 @@ public final class Conditions {
         var conditions = new ArrayList<>(availability(spec, view, diagnosis));
         conditions.addAll(recovery.conditions());
         expiry.flatMap(end -> certificate(spec, end, recovery.now())).ifPresent(conditions::add);
-        conditions.addAll(automation(spec.name(), state.orders(), recovery));
+        conditions.addAll(automation(spec.name(), state.suspensions(), recovery));
         var lifecycle = state.record().state();
         if (lifecycle == State.BOOTSTRAPPING || lifecycle == State.DESTROYING) {
             // The usual remedies, such as a restore, are wrong for a half-created or half-destroyed
@@ -86,7 +86,7 @@ public final class Conditions {
             conditions.add(Condition.of(Type.QUORUM_LOST, "no member returned the member list"));
         } else if (!quorum.held()) {
             conditions.add(Condition.of(Type.QUORUM_LOST, "quorum is lost"));
-        } else if (quorum.tolerate() == 0 && quorum.healthy() < quorum.voters()) {
+        } else if (quorum.faultTolerance() == 0 && quorum.healthy() < quorum.voters()) {
             conditions.add(
                     Condition.of(Type.NO_FAILURE_TOLERANCE, "the next failure loses quorum"));
         }
@@ -158,20 +158,18 @@ public final class Conditions {
             var pause = suspensions.pause().get();
             var message =
                     "automatic repair was paused by %s at %s: %s"
-                            .formatted(pause.person(), Text.time(pause.since()), pause.reason());
+                            .formatted(pause.user(), Text.time(pause.since()), pause.reason());
             conditions.add(
                     Condition.of(Type.REPAIR_PAUSED, message)
                             .withSince(pause.since())
                             .withRemedy("quorate cluster resume " + cluster));
         }
         for (var window : new TreeMap<>(suspensions.maintenance()).values()) {
-            if (window.holds(recovery.now())) {
+            if (window.activeAt(recovery.now())) {
                 var message =
                         "%s is in maintenance until %s (set by %s)"
                                 .formatted(
-                                        window.member(),
-                                        Text.time(window.until()),
-                                        window.person());
+                                        window.member(), Text.time(window.until()), window.user());
                 conditions.add(
                         Condition.of(Type.MEMBER_IN_MAINTENANCE, message)
                                 .withSince(window.since()));

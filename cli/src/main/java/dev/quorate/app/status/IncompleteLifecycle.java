@@ -16,13 +16,13 @@ public final class IncompleteLifecycle {
     private IncompleteLifecycle() {}
 
     public static Optional<Refuse> of(Cluster cluster) throws IOException {
-        var bootstrap = unfounded(cluster);
-        return bootstrap.isPresent() ? bootstrap : undestroyed(cluster);
+        var bootstrap = unfinishedBootstrap(cluster);
+        return bootstrap.isPresent() ? bootstrap : unfinishedDestroy(cluster);
     }
 
     /// Detects an unfinished creation or restore. The members have no data yet, or only unverified
     /// data.
-    public static Optional<Refuse> unfounded(Cluster cluster) throws IOException {
+    public static Optional<Refuse> unfinishedBootstrap(Cluster cluster) throws IOException {
         return cluster.record().state() == State.BOOTSTRAPPING
                 ? Optional.of(
                         new Refuse(
@@ -39,7 +39,7 @@ public final class IncompleteLifecycle {
     }
 
     /// Detects an unfinished destroy. The daemon no longer repairs such a cluster.
-    public static Optional<Refuse> undestroyed(Cluster cluster) throws IOException {
+    public static Optional<Refuse> unfinishedDestroy(Cluster cluster) throws IOException {
         return cluster.record().state() == State.DESTROYING
                 ? Optional.of(
                         new Refuse(

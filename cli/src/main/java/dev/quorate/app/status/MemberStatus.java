@@ -92,19 +92,19 @@ public record MemberStatus(
         return new MemberStatus(
                 name,
                 id.map(Object::toString).orElse(""),
-                host.map(each -> each.host().name()).orElse(""),
+                host.map(each -> each.spec().name()).orElse(""),
                 member.map(listed -> role(listed, view)),
                 refine(observed, response, stopped.contains(name), view.quorum().held()),
                 response.map(Answered::version),
-                host.map(each -> each.host().clientUrl()),
-                host.map(each -> each.host().peerUrl()),
+                host.map(each -> each.spec().clientUrl()),
+                host.map(each -> each.spec().peerUrl()),
                 response.map(Answered::dbSize),
                 response.map(Answered::dbSizeInUse),
                 response.map(Answered::raftTerm),
                 response.map(Answered::raftIndex),
                 response.map(Answered::appliedIndex),
                 response.map(Answered::alarms).orElse(List.of()),
-                host.flatMap(HostView::trouble).map(HostView.Trouble::text),
+                host.flatMap(HostView::exitCause).map(HostView.ExitCause::text),
                 response.map(answer -> Math.max(0, view.appliedIndexMax() - answer.appliedIndex())),
                 host.flatMap(HostView::runningSince)
                         .map(start -> Duration.between(start, view.at())));

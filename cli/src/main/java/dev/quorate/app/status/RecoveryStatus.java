@@ -10,7 +10,7 @@ import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
-import dev.quorate.backup.status.RepositorySummary.Hole;
+import dev.quorate.backup.status.RepositorySummary.MissingRange;
 import dev.quorate.backup.status.RepositorySummary.Newest;
 import dev.quorate.backup.status.RepositorySummary.Window;
 import dev.quorate.manager.control.Cluster;
@@ -59,7 +59,7 @@ public record RecoveryStatus(
             boolean objectiveMissed,
             Optional<Instant> windowStart,
             Optional<Instant> windowEnd,
-            List<Hole> gaps) {}
+            List<MissingRange> gaps) {}
 
     record DrillReport(
             Instant at,
@@ -93,8 +93,8 @@ public record RecoveryStatus(
     private static Optional<Newest> newest(
             Optional<LatestBackup> latest, Optional<RepositorySummary> summary, Instant now) {
         var unscanned =
-                latest.flatMap(LatestBackup::choosable)
-                        .filter(backup -> summary.filter(scan -> scan.answersFor(backup)).isEmpty())
+                latest.flatMap(LatestBackup::selectable)
+                        .filter(backup -> summary.filter(scan -> scan.covers(backup)).isEmpty())
                         .map(backup ->
                                 new Newest(
                                         backup.id(),
@@ -288,7 +288,7 @@ public record RecoveryStatus(
         return schedules.stream()
                 .flatMap(schedule ->
                         schedule
-                                .standing()
+                                .status()
                                 .problem()
                                 .map(problem ->
                                         Condition.of(

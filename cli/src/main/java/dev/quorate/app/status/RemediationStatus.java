@@ -27,22 +27,22 @@ public record RemediationStatus(
     public record InMaintenance(String host, String member, String user, Instant until) {}
 
     static RemediationStatus of(Cluster cluster, Instant now) throws IOException {
-        var suspensions = cluster.state().orders();
+        var suspensions = cluster.state().suspensions();
         var maintenance = new ArrayList<InMaintenance>();
         new TreeMap<>(suspensions.maintenance())
                 .forEach((host, window) -> {
-                    if (window.holds(now)) {
+                    if (window.activeAt(now)) {
                         maintenance.add(
                                 new InMaintenance(
-                                        host, window.member(), window.person(), window.until()));
+                                        host, window.member(), window.user(), window.until()));
                     }
                 });
         return new RemediationStatus(
                 cluster.daemon().map(Holder::pid),
                 suspensions
                         .pause()
-                        .map(pause -> new Paused(pause.reason(), pause.person(), pause.since())),
+                        .map(pause -> new Paused(pause.reason(), pause.user(), pause.since())),
                 maintenance,
-                cluster.state().watchNote().map(DaemonDecision::of));
+                cluster.state().reconcileStatus().map(DaemonDecision::of));
     }
 }

@@ -90,7 +90,10 @@ public record StatusService(AppContext app) {
                 health,
                 conditions,
                 new ClusterStatus.QuorumStatus(
-                        quorum.voters(), quorum.healthy(), quorum.need(), quorum.tolerate()),
+                        quorum.voters(),
+                        quorum.healthy(),
+                        quorum.required(),
+                        quorum.faultTolerance()),
                 view.leader().map(leader -> leader.member().id().toString()),
                 view.revision(),
                 view.membership().map(Membership::confirmed).orElse(false),
@@ -102,7 +105,7 @@ public record StatusService(AppContext app) {
                 new ClusterStatus.Certificates(expiry.map(Text::time)),
                 operation.map(holder ->
                         new ClusterStatus.RunningOperation(
-                                holder.what(), holder.person(), holder.since(), holder.pid())),
+                                holder.command(), holder.user(), holder.since(), holder.pid())),
                 RemediationStatus.of(cluster, view.at()),
                 next(conditions, health));
     }
@@ -126,7 +129,7 @@ public record StatusService(AppContext app) {
     private static Diagnosis diagnose(
             Cluster cluster, ClusterView view, ClusterHistory history, Optional<Instant> expiry)
             throws IOException, InterruptedException {
-        var stopped = history.vigil().stopped();
+        var stopped = history.remediation().stopped();
         if (expiry.filter(end -> !end.isAfter(view.at())).isPresent()
                 && renewable(cluster, view.at())) {
             return new Diagnosis(stopped, Optional.of("quorate certs renew -c " + cluster.name()));
@@ -235,7 +238,7 @@ public record StatusService(AppContext app) {
     /// not hide the others.
     public DaemonStatus daemon(ProgressListener progress) throws IOException {
         var directory = app.stateDirectory();
-        var daemon = directory.watch().holder(Role.LEADER);
+        var daemon = directory.daemonLocks().holder(Role.LEADER);
         var clusters = new ArrayList<DaemonStatus.Entry>();
         for (var name : directory.clusters()) {
             try {
@@ -243,7 +246,7 @@ public record StatusService(AppContext app) {
                 if (state.record().state() != State.DESTROYED) {
                     clusters.add(
                             new DaemonStatus.Entry(
-                                    name, state.watchNote().map(DaemonDecision::of)));
+                                    name, state.reconcileStatus().map(DaemonDecision::of)));
                 }
             } catch (OperatorException | IOException e) {
                 warnUnreadable(progress, name, e);
@@ -254,13 +257,13 @@ public record StatusService(AppContext app) {
                 daemon.isPresent(),
                 daemon.map(Holder::pid),
                 daemon.map(Holder::since),
-                daemon.map(Holder::person),
+                daemon.map(Holder::user),
                 clusters);
     }
 
     /// Warns that a cluster's files in the state directory cannot be read.
     public static void warnUnreadable(ProgressListener progress, String cluster, Exception cause) {
-        var error = Errors.explain(cause);
+        var error = Errors.toOperatorException(cause);
         progress.note(
                 "warning: %s: %s"
                         .formatted(cluster, Text.printable(error.problem().replace("\n", "; "))));

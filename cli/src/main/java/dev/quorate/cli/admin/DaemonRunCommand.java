@@ -65,7 +65,7 @@ public final class DaemonRunCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var identities = identity.identities();
-        DaemonLog.begin(logFormat);
+        DaemonLog.configure(logFormat);
         var terminal = terminal();
         var home = app().stateDirectory();
         ClusterReconciler.Binaries binaries = version -> app().binaries(version, terminal);
@@ -73,7 +73,7 @@ public final class DaemonRunCommand extends BaseCommand {
                 new Daemon(
                         home,
                         binaries,
-                        Jobs.of(app(), binaries, identities).duties(),
+                        Jobs.of(app(), binaries, identities).forDaemon(),
                         new Metrics(BuildVersion.read(), app().clock()),
                         listen == null ? ListenAddress.DEFAULT : listen,
                         app().clock());

@@ -53,7 +53,7 @@ public final class BackupExportCommand extends RepositoryCommand {
                     "Nothing was changed.",
                     "choose another path for --to-file");
         }
-        try (var scope = openForReading().openedBy(identity.identities())) {
+        try (var scope = openForReading().withIdentities(identity.identities())) {
             var exported = new BackupService(app(), scope).export(id, target, terminal());
             terminal().print(exported, output.format, this::print);
             return exported.backup().trusted() ? ExitCode.DONE : ExitCode.WARNINGS;

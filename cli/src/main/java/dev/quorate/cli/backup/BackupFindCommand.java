@@ -69,10 +69,11 @@ public final class BackupFindCommand extends RepositoryCommand {
         var keys = new KeyScope.Prefix(deleted.bytes());
         var query = range.query(keys, app().clock().instant(), spec.commandLine());
         var terminal = terminal();
-        try (var scope = openForReading().openedBy(identity.identities())) {
+        try (var scope = openForReading().withIdentities(identity.identities())) {
             var detector = new MassDeletionDetector(quietPeriod, deletionsMin, limit);
             var options =
-                    ShellText.behind(store.arguments()) + ShellText.behind(identity.arguments());
+                    ShellText.arguments(store.arguments())
+                            + ShellText.arguments(identity.arguments());
             var found =
                     new KeyHistoryService(scope).findDeletions(query, detector, options, terminal);
             if (output.format.document()) {

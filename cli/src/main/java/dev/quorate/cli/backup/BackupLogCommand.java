@@ -51,7 +51,7 @@ public final class BackupLogCommand extends RepositoryCommand {
         var selected = keys == null ? KeyScope.all() : keys.scope();
         var query = range.query(selected, app().clock().instant(), spec.commandLine());
         var terminal = terminal();
-        try (var scope = openForReading().openedBy(identity.identities())) {
+        try (var scope = openForReading().withIdentities(identity.identities())) {
             var view = KeyEventView.of(terminal, output.format, lines, values);
             Optional<RevisionRange> newest;
             try {

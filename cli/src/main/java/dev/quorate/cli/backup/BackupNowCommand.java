@@ -35,7 +35,7 @@ public final class BackupNowCommand extends RepositoryCommand {
                                         + " backups are unchanged.");
                 var scope = openForWriting()) {
             var service = new BackupService(app(), scope);
-            var created = service.create(caller(), waiting.patience(), terminal);
+            var created = service.create(caller(), waiting.lockTimeout(), terminal);
             var backup = created.backup();
             created.warnings().forEach(text -> terminal.note("warning: " + text));
             created.storeCaveats().forEach(text -> terminal.note("warning: " + text));

@@ -94,7 +94,7 @@ public final class BackupPruneCommand extends RepositoryCommand {
                     "refusing to remove more than half of the backups (%d of %d) without --yes"
                             .formatted(backups.removed().size(), backups.verdicts().size()),
                     "Nothing was changed.",
-                    "quorate %s --yes".formatted(terminal().typed()));
+                    "quorate %s --yes".formatted(terminal().arguments()));
         }
         terminal()
                 .confirm(

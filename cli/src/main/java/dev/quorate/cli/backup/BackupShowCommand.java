@@ -62,7 +62,7 @@ public final class BackupShowCommand extends RepositoryCommand {
                             .formatted(PathDepth.PARTS_MAX));
         }
         var terminal = terminal();
-        try (var scope = openForReading().openedBy(identity.identities())) {
+        try (var scope = openForReading().withIdentities(identity.identities())) {
             var service = new BackupService(app(), scope);
             var backup = service.find(id);
             // The manifest is printed even if the snapshot turns out to be unreadable.

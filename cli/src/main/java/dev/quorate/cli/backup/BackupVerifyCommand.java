@@ -93,7 +93,7 @@ public final class BackupVerifyCommand extends RepositoryCommand {
         if ((id != null ? 1 : 0) + (all ? 1 : 0) + (share != null ? 1 : 0) > 1) {
             throw usageError("ID, --all and --share are mutually exclusive");
         }
-        try (var scope = openForReading().openedBy(identity.identities())) {
+        try (var scope = openForReading().withIdentities(identity.identities())) {
             var service = new VerifyService(app(), scope);
             var requested = VerificationLevel.valueOf(level.name());
             var result =

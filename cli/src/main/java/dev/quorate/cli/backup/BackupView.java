@@ -80,7 +80,7 @@ final class BackupView {
     static List<String> summary(BackupInfo backup) {
         var verified =
                 switch (backup.source().level()) {
-                    case DAMAGED -> "FAILED verification";
+                    case CORRUPT -> "FAILED verification";
                     case CHECKSUM -> "checksum verified";
                     case STRUCTURE -> "structure verified";
                     case HASHKV -> "verified against the cluster";
@@ -183,7 +183,7 @@ final class BackupView {
                                             .collect(Collectors.joining(" and ")),
                                     revision,
                                     Text.time(sampledAt));
-            case VerificationEvidence.Drilled(
+            case VerificationEvidence.Restored(
                             var etcdVersion,
                             var revision,
                             var keys,

@@ -7,7 +7,7 @@ import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.backup.inspect.RevisionRange.Missing;
-import dev.quorate.backup.inspect.Timeline.Chapter;
+import dev.quorate.backup.inspect.Timeline.LineageHistory;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.DocumentStream;
 import dev.quorate.cli.output.Documents;
@@ -45,7 +45,7 @@ public abstract sealed class KeyEventView implements HistoryVisitor {
         if (format.document()) {
             DocumentStream stream = terminal.items(format);
             return new Entries(
-                    terminal, stream::item, () -> stream.end(Map.of()), stream::begun, values);
+                    terminal, stream::item, () -> stream.end(Map.of()), stream::started, values);
         }
         return new Rows(terminal, format == Format.WIDE, values);
     }
@@ -62,7 +62,7 @@ public abstract sealed class KeyEventView implements HistoryVisitor {
     public final void change(KeyEvent change) {
         changes++;
         print(change);
-        terminal.requireReader(changes);
+        terminal.checkOutputOpen(changes);
     }
 
     @Override
@@ -88,7 +88,7 @@ public abstract sealed class KeyEventView implements HistoryVisitor {
                 .formatted(newest.last(), Text.time(newest.notAfter()));
     }
 
-    private static String origin(Chapter chapter) {
+    private static String origin(LineageHistory chapter) {
         return chapter.origin()
                 .map(from ->
                         "lineage %s, continues from %s at revision %d"
@@ -118,9 +118,9 @@ public abstract sealed class KeyEventView implements HistoryVisitor {
         }
 
         @Override
-        public void chapter(Chapter chapter) {
+        public void startLineage(LineageHistory chapter) {
             row(
-                    Long.toString(chapter.stretches().getFirst().first()),
+                    Long.toString(chapter.ranges().getFirst().first()),
                     "",
                     "lineage",
                     "",
@@ -217,7 +217,7 @@ public abstract sealed class KeyEventView implements HistoryVisitor {
         }
 
         @Override
-        public void chapter(Chapter chapter) {
+        public void startLineage(LineageHistory chapter) {
             items.accept(HistoryEntry.of(chapter));
         }
 

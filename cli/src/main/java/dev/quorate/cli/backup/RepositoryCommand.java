@@ -20,19 +20,21 @@ abstract class RepositoryCommand extends BaseCommand {
 
     /// Opens the repository of any cluster, including one that exists only in the store.
     final BackupScope openForReading() throws IOException {
-        var scope = BackupScope.named(app(), option.name, store.address(spec.commandLine()));
-        scope.tellTrust(terminal());
+        var scope =
+                BackupScope.openForReading(app(), option.name, store.address(spec.commandLine()));
+        scope.reportUnverifiedSigner(terminal());
         return scope;
     }
 
     /// Opens the repository of a cluster in the state directory.
     final BackupScope openForWriting() throws IOException {
-        return BackupScope.required(app(), option.required(), store.address(spec.commandLine()));
+        return BackupScope.openForWriting(
+                app(), option.required(), store.address(spec.commandLine()));
     }
 
     /// Suggests a command for the same store.
     final void suggest(String command) {
-        terminal().next(store.completed(command));
+        terminal().next(store.addTo(command));
     }
 
     /// Suggests a restore of a backup into a new cluster.

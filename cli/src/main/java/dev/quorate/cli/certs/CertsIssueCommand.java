@@ -58,7 +58,7 @@ public final class CertsIssueCommand extends BaseCommand {
         try (var cluster = app().open(option.required())) {
             var issued =
                     new CertificateService(app())
-                            .issue(cluster, name, out, waiting.patience(), caller());
+                            .issue(cluster, name, out, waiting.lockTimeout(), caller());
             terminal().print(issued, output.format, this::printText);
         }
         return ExitCode.DONE;

@@ -57,7 +57,7 @@ public final class PlanView {
     private static void noteUnfinishedDestroy(Terminal terminal, ChangePlan plan) {
         plan.unfinishedDestroy()
                 .ifPresent(found -> {
-                    terminal.note("note:  " + found.hazard());
+                    terminal.note("note:  " + found.problem());
                     terminal.next(found.remedy());
                 });
     }
@@ -72,7 +72,7 @@ public final class PlanView {
     private static String withoutSteps(Decision end) {
         return switch (end) {
             case Converged converged -> "Nothing to do: " + converged.reason();
-            case Refuse refuse -> "Refused: " + refuse.hazard();
+            case Refuse refuse -> "Refused: " + refuse.problem();
             case Decision.Wait wait -> "Nothing to do yet: " + wait.reason();
             case Proceed proceed -> "Next: " + proceed.reason();
         };
@@ -88,7 +88,7 @@ public final class PlanView {
             lines.addAll(step(i + 1, steps.get(i), showQuorum));
         }
         if (preview.end() instanceof Refuse refuse) {
-            lines.addAll(Text.wrapped("  Then refused: " + refuse.hazard(), INDENT));
+            lines.addAll(Text.wrapped("  Then refused: " + refuse.problem(), INDENT));
         }
         return lines;
     }

@@ -42,7 +42,7 @@ public final class Terminal implements ProgressListener {
     }
 
     /// Returns the command's arguments, quoted so that they can be run again.
-    public String typed() {
+    public String arguments() {
         return commandLine.getParseResult().originalArgs().stream()
                 .map(ShellText::quoted)
                 .collect(Collectors.joining(" "));
@@ -92,8 +92,8 @@ public final class Terminal implements ProgressListener {
     }
 
     /// Signals that the reader closed standard output, as `head` does.
-    public static final class Unread extends RuntimeException {
-        Unread() {
+    public static final class OutputClosedException extends RuntimeException {
+        OutputClosedException() {
             super("standard output was closed");
         }
     }
@@ -102,9 +102,9 @@ public final class Terminal implements ProgressListener {
     ///
     /// @param printed the number of items printed so far; the check runs only periodically
     /// @throws Unread if standard output was closed
-    public void requireReader(long printed) {
+    public void checkOutputOpen(long printed) {
         if (printed % READER_CHECK_INTERVAL == 0 && out.checkError()) {
-            throw new Unread();
+            throw new OutputClosedException();
         }
     }
 
@@ -133,7 +133,7 @@ public final class Terminal implements ProgressListener {
 
     @Override
     public Scope interruptible(String state) {
-        var again = typed();
+        var again = arguments();
         return ShutdownHook.of(() -> {
             if (environment.terminal()) {
                 note("");
@@ -161,7 +161,7 @@ public final class Terminal implements ProgressListener {
         if (options.noInput || !environment.terminal()) {
             throw unconfirmed(
                     "confirmation required, but the session is not interactive",
-                    "quorate %s --yes".formatted(typed()));
+                    "quorate %s --yes".formatted(arguments()));
         }
         var answer = ask(question + "? [y/N] ");
         if (answer == null || !answer.strip().matches("(?i)y(es)?")) {
@@ -187,7 +187,7 @@ public final class Terminal implements ProgressListener {
         if (options.noInput || !environment.terminal()) {
             throw unconfirmed(
                     "confirmation by name required, but the session is not interactive",
-                    "quorate %s --confirm %s".formatted(typed(), name));
+                    "quorate %s --confirm %s".formatted(arguments(), name));
         }
         var answer = ask("Type the cluster name to confirm: ");
         if (answer == null || !answer.strip().equals(name)) {

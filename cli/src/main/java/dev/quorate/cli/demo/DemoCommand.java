@@ -128,7 +128,7 @@ public final class DemoCommand extends BaseCommand {
                     "Snapshot of revision %d stored and verified"
                             .formatted(backup.get("revision").asLong()));
             try (var _ = DemoDaemon.start(shell)) {
-                DemoShell.await("the daemon", () -> cluster.state().watchNote().isPresent());
+                DemoShell.await("the daemon", () -> cluster.state().reconcileStatus().isPresent());
                 awaitArchived(cluster, backup.get("revision").asLong());
                 shell.result("The daemon is monitoring the cluster and archiving every change");
                 loseMember(shell, cluster, writer);
@@ -150,7 +150,7 @@ public final class DemoCommand extends BaseCommand {
             throws IOException, InterruptedException {
         shell.heading("3. Lose the leader and its data");
         var leader = cluster.observe(TIMEOUT).leader().orElseThrow();
-        killAndWipe(shell, cluster, List.of(leader.host().orElseThrow().host()));
+        killAndWipe(shell, cluster, List.of(leader.host().orElseThrow().spec()));
         DemoShell.await(
                 "the replacement",
                 () -> {

@@ -34,7 +34,7 @@ final class DemoDaemon implements AutoCloseable {
                 new Daemon(
                         app.stateDirectory(),
                         binaries,
-                        Jobs.of(app, binaries, AgeIdentities.NONE).duties(),
+                        Jobs.of(app, binaries, AgeIdentities.NONE).forDaemon(),
                         new Metrics(BuildVersion.read(), app.clock()),
                         new ListenAddress.Off(),
                         app.clock());

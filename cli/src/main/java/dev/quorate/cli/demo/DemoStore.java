@@ -35,8 +35,8 @@ record DemoStore(StoreAddress address) {
     /// Deletes a cluster's objects, but only if the repository's manifest has that cluster's UID.
     void clear(String cluster, String uid) throws IOException {
         try (var store = Stores.open(address)) {
-            var card = BackupRepository.open(store, cluster).card();
-            if (card.isEmpty() || !card.get().card().uid().equals(uid)) {
+            var card = BackupRepository.open(store, cluster).clusterManifest();
+            if (card.isEmpty() || !card.get().manifest().uid().equals(uid)) {
                 return;
             }
             try (var objects = store.list(cluster + "/")) {

@@ -15,7 +15,7 @@ public final class EtcdVersionOption {
     public static EtcdVersion parse(String text, CommandLine commandLine) {
         try {
             var version = EtcdVersion.parse(text);
-            version.refusedAsTarget()
+            version.dataLossBug()
                     .ifPresent(reason -> {
                         throw new ParameterException(commandLine, "--etcd-version: " + reason);
                     });

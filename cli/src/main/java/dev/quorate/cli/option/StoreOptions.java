@@ -81,13 +81,13 @@ public final class StoreOptions {
     }
 
     /// Adds the given options to the commands in a remedy, so that they use the same store.
-    public String completed(String next) {
+    public String addTo(String next) {
         return store == null || next.contains("--store")
                 ? next
                 : COMMAND.matcher(next)
                         .replaceAll(command ->
                                 Matcher.quoteReplacement(
-                                        command.group() + ShellText.behind(arguments())));
+                                        command.group() + ShellText.arguments(arguments())));
     }
 
     private static void add(List<String> arguments, String name, @Nullable String value) {

@@ -29,7 +29,7 @@ public final class TrustOption {
             return new TrustedSigners.Fingerprint(fingerprint);
         }
         return scope.cluster().isPresent()
-                ? new TrustedSigners.Known(scope.trusted().orElseThrow())
+                ? new TrustedSigners.Known(scope.trustedKey().orElseThrow())
                 : new TrustedSigners.None();
     }
 }

@@ -19,7 +19,7 @@ public final class WaitOptions {
             converter = DurationOption.class)
     private Duration timeout = Duration.ofMinutes(10);
 
-    public Duration patience() {
+    public Duration lockTimeout() {
         return wait ? timeout : Duration.ZERO;
     }
 }

@@ -29,7 +29,7 @@ public final class DocumentStream {
     }
 
     /// Returns whether any output has been printed.
-    public boolean begun() {
+    public boolean started() {
         return items > 0;
     }
 

@@ -14,7 +14,7 @@ public final class ExitCode {
     public static final int CRITICAL = 4;
 
     /// The reader closed standard output. Programs killed by SIGPIPE exit with the same code.
-    public static final int UNREAD = 141;
+    public static final int OUTPUT_CLOSED = 141;
 
     private ExitCode() {}
 

@@ -40,7 +40,7 @@ public final class Progress implements ProgressListener.Transfer {
     }
 
     @Override
-    public void begun(String next, long bytes) {
+    public void started(String next, long bytes) {
         label = next;
         total = bytes;
         done = 0;
@@ -49,7 +49,7 @@ public final class Progress implements ProgressListener.Transfer {
     }
 
     @Override
-    public void moved(long bytes) {
+    public void transferred(long bytes) {
         done += bytes;
         show();
     }

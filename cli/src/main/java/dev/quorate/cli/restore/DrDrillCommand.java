@@ -79,16 +79,17 @@ public final class DrDrillCommand extends BaseCommand {
                                 Optional.empty(), app().clock().instant(), spec.commandLine());
         var terminal = terminal();
         try (var scope =
-                BackupScope.required(app(), option.required(), store.address(spec.commandLine()))
-                        .openedBy(identity.identities())) {
+                BackupScope.openForWriting(
+                                app(), option.required(), store.address(spec.commandLine()))
+                        .withIdentities(identity.identities())) {
             var service = new DrillService(app(), scope);
             var plan = service.plan(wanted, terminal);
-            var point = plan.restore().choice();
+            var point = plan.restore().point();
             terminal.note(
                     "Restoring revision %d from backup %s into a scratch cluster (%s, etcd %s)"
                             .formatted(
                                     point.revision(),
-                                    point.route().base().id(),
+                                    point.chain().base().id(),
                                     Text.count(members, "member"),
                                     plan.version()));
             var drill = service.run(plan, members, timeout, caller(), terminal);

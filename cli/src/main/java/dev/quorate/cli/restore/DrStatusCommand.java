@@ -39,7 +39,8 @@ public final class DrStatusCommand extends BaseCommand {
             throw usageError("--last must be at least 1");
         }
         var terminal = terminal();
-        try (var scope = BackupScope.named(app(), option.name, store.address(spec.commandLine()))) {
+        try (var scope =
+                BackupScope.openForReading(app(), option.name, store.address(spec.commandLine()))) {
             var history = new DrillService(app(), scope).history(last, terminal);
             if (output.format.document()) {
                 terminal.data(history, output.format);
@@ -48,7 +49,7 @@ public final class DrStatusCommand extends BaseCommand {
             } else {
                 terminal.data("No drills found for cluster \"%s\".".formatted(scope.name()));
                 if (scope.cluster().isPresent()) {
-                    terminal.next(store.completed("quorate dr drill -c " + scope.name()));
+                    terminal.next(store.addTo("quorate dr drill -c " + scope.name()));
                 }
             }
             return history.lastPassed() ? ExitCode.DONE : ExitCode.WARNINGS;

@@ -26,7 +26,7 @@ record KeyRestoreView(Terminal terminal, Format format) {
                 "Keys as of revision %d%s"
                         .formatted(
                                 point.revision(),
-                                point.moment()
+                                point.time()
                                         .map(time ->
                                                 ", archived " + Text.exactTime(time.notAfter()))
                                         .orElse("")));
@@ -101,11 +101,11 @@ record KeyRestoreView(Terminal terminal, Format format) {
                     "%s had a lease. Keys are restored without leases and do not expire."
                             .formatted(Text.count(diff.leased(), "key")));
         }
-        if (diff.sealed() > 0) {
+        if (diff.encrypted() > 0) {
             field(
                     "Note",
                     "%s encrypted by Kubernetes. The API servers need the original encryption key."
-                            .formatted(Text.count(diff.sealed(), "value is", "values are")));
+                            .formatted(Text.count(diff.encrypted(), "value is", "values are")));
         }
         if (plan.writes() > 0) {
             field("Note", "Restored keys get new revisions, and watchers see them as new changes.");

@@ -89,8 +89,8 @@ public final class RestoreKeysCommand extends BaseCommand {
         var wanted = target.target(Optional.empty(), app().clock().instant(), spec.commandLine());
         var view = new KeyRestoreView(terminal(), output.format);
         try (var scope =
-                BackupScope.named(app(), option.name, store.address(spec.commandLine()))
-                        .openedBy(identity.identities())) {
+                BackupScope.openForReading(app(), option.name, store.address(spec.commandLine()))
+                        .withIdentities(identity.identities())) {
             var service = new KeyRestoreService(app(), scope, trust.of(scope));
             try (var selection = service.select(wanted, keys.scope(), terminal())) {
                 view.point(selection.point());

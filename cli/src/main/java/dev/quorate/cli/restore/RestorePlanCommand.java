@@ -51,8 +51,8 @@ public final class RestorePlanCommand extends BaseCommand {
         var request = restore.request(app().clock().instant(), spec.commandLine());
         var terminal = terminal();
         try (var scope =
-                BackupScope.named(app(), option.name, store.address(spec.commandLine()))
-                        .openedBy(identity.identities())) {
+                BackupScope.openForReading(app(), option.name, store.address(spec.commandLine()))
+                        .withIdentities(identity.identities())) {
             switch (new RestoreService(app(), scope, trust.of(scope))
                     .preview(request, inspect, terminal)) {
                 case RestorePreview.Reachable preview ->
@@ -61,7 +61,7 @@ public final class RestorePlanCommand extends BaseCommand {
                                 output.format,
                                 _ ->
                                         RestoreView.plan(preview).stream()
-                                                .map(store::completed)
+                                                .map(store::addTo)
                                                 .forEach(terminal::data));
                 case RestorePreview.Unreachable unreachable -> {
                     terminal.print(unreachable, output.format, _ -> {});

@@ -51,13 +51,13 @@ public final class RestoreRunCommand extends BaseCommand {
         var request = restore.request(app().clock().instant(), spec.commandLine());
         var terminal = terminal();
         try (var scope =
-                BackupScope.named(app(), option.name, store.address(spec.commandLine()))
-                        .openedBy(identity.identities())) {
+                BackupScope.openForReading(app(), option.name, store.address(spec.commandLine()))
+                        .withIdentities(identity.identities())) {
             var service = new RestoreService(app(), scope, trust.of(scope));
             var plan = service.plan(request, change.lockTimeout(), terminal);
             var preview = plan.preview();
             if (!change.dryRun || !output.format.document()) {
-                RestoreView.plan(preview).stream().map(store::completed).forEach(terminal::note);
+                RestoreView.plan(preview).stream().map(store::addTo).forEach(terminal::note);
             }
             if (change.dryRun) {
                 terminal.print(preview, output.format, _ -> terminal.data("Nothing was changed."));
@@ -67,11 +67,12 @@ public final class RestoreRunCommand extends BaseCommand {
                 terminal.confirm(
                         change, "Restore into new cluster \"%s\"".formatted(cluster.name()));
             }
-            var result = service.apply(plan, terminal.typed(), change.timeout, caller(), terminal);
+            var result =
+                    service.apply(plan, terminal.arguments(), change.timeout, caller(), terminal);
             terminal.print(
                     result,
                     output.format,
-                    _ -> print(terminal, result, preview.plan().shape().version()));
+                    _ -> print(terminal, result, preview.plan().options().version()));
             return ExitCode.DONE;
         }
     }

@@ -19,7 +19,7 @@ final class RestoreView {
     private RestoreView() {}
 
     static List<String> plan(RestorePreview.Reachable preview) {
-        var point = preview.plan().choice();
+        var point = preview.plan().point();
         var base = preview.base();
         var lines = new ArrayList<String>();
         lines.add(field("Target", target(point)));
@@ -31,7 +31,7 @@ final class RestoreView {
                                 .formatted(
                                         base.id(),
                                         base.revision(),
-                                        Text.time(point.route().base().manifest().takenAt()),
+                                        Text.time(point.chain().base().manifest().takenAt()),
                                         base.level())));
         if (preview.segments().count() > 0) {
             lines.add(
@@ -50,7 +50,7 @@ final class RestoreView {
                         "%s (%s uncompressed)"
                                 .formatted(
                                         Text.size(preview.bytes()),
-                                        Text.size(point.route().rawBytes()))));
+                                        Text.size(point.chain().rawBytes()))));
         lines.add(
                 field(
                         "Estimate",
@@ -66,7 +66,7 @@ final class RestoreView {
                         "Result",
                         "%s, etcd %s"
                                 .formatted(
-                                        destination(preview), preview.plan().shape().version())));
+                                        destination(preview), preview.plan().options().version())));
         preview.caveats().forEach(caveat -> lines.add(field("Note", caveat)));
         return lines;
     }
@@ -108,7 +108,7 @@ final class RestoreView {
         var resolved =
                 "revision "
                         + point.revision()
-                        + point.moment()
+                        + point.time()
                                 .map(time -> ", archived " + Text.time(time.notAfter()))
                                 .orElse("");
         return switch (point.target()) {

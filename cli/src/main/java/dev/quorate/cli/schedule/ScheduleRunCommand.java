@@ -37,7 +37,7 @@ public final class ScheduleRunCommand extends BaseCommand {
     public Integer call() throws IOException, InterruptedException {
         var result =
                 new ScheduleService(app())
-                        .run(option.required(), name, caller(), waiting.patience(), terminal());
+                        .run(option.required(), name, caller(), waiting.lockTimeout(), terminal());
         terminal().print(result, output.format, this::print);
         return result.run().succeeded() ? ExitCode.DONE : ExitCode.WARNINGS;
     }

@@ -39,7 +39,7 @@ final class StartupTraining {
     private StartupTraining() {}
 
     static void main(String[] arguments) throws IOException {
-        Main.logSimply();
+        Main.useSimpleLogger();
         run(Environment.ofProcess(), WITHOUT_CLUSTER);
         if (List.of(arguments).contains(HELP_ONLY)) {
             return;

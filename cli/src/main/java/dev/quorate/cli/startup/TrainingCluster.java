@@ -45,7 +45,7 @@ public final class TrainingCluster implements AutoCloseable {
     /// until standard input closes.
     @SuppressWarnings("SystemOut") // signals readiness to the parent process
     static void main(String[] arguments) throws IOException {
-        Main.logSimply();
+        Main.useSimpleLogger();
         try (var _ = serve(environment(Path.of(arguments[0])), MEMBERS)) {
             System.out.println("ready");
             System.in.transferTo(OutputStream.nullOutputStream());

@@ -67,7 +67,7 @@ public final class ClusterCollector implements ReconcileListener {
     }
 
     @Override
-    public void looked(ClusterSpec spec, ClusterView view, Duration took) {
+    public void observed(ClusterSpec spec, ClusterView view, Duration took) {
         probeDurations.add(took);
         var read = due() ? readCertificates() : certificates();
         synchronized (this) {
@@ -106,7 +106,7 @@ public final class ClusterCollector implements ReconcileListener {
 
     @Override
     public synchronized void decided(ReconcileStatus status) {
-        if (decision.filter(status::says).isEmpty()) {
+        if (decision.filter(status::sameDecision).isEmpty()) {
             decisions.merge(status.kind(), 1L, Long::sum);
         }
         decision = Optional.of(status);
@@ -177,7 +177,7 @@ public final class ClusterCollector implements ReconcileListener {
                 recovery,
                 read(() -> RepositorySummary.read(state), Optional.empty()),
                 read(() -> LatestDrill.read(state), Optional.empty()),
-                read(() -> Optional.of(state.orders()), Optional.empty()),
+                read(() -> Optional.of(state.suspensions()), Optional.empty()),
                 store());
     }
 

@@ -65,7 +65,7 @@ final class ClusterMetrics {
                             "quorate_cluster_failure_tolerance",
                             "Number of voters that can fail without loss of quorum; negative if"
                                     + " quorum is lost",
-                            probe -> probe.view().quorum().tolerate()),
+                            probe -> probe.view().quorum().faultTolerance()),
                     gauge(
                             "quorate_cluster_members_desired",
                             "Number of voters in the spec",

@@ -37,14 +37,14 @@ public final class Metrics {
     }
 
     /// Registers a cluster and returns its collector.
-    public ClusterCollector begin(FileClusterState state) {
+    public ClusterCollector register(FileClusterState state) {
         var collector = new ClusterCollector(state, clock);
         clusters.put(state.name(), collector);
         return collector;
     }
 
     /// Removes the metrics of a cluster.
-    public void end(String cluster) {
+    public void unregister(String cluster) {
         clusters.remove(cluster);
     }
 

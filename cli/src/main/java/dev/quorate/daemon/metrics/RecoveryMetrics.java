@@ -6,7 +6,7 @@ import static dev.quorate.daemon.metrics.MetricFamily.point;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.status.LatestBackup;
-import dev.quorate.backup.status.RepositorySummary.Proven;
+import dev.quorate.backup.status.RepositorySummary.LevelSummary;
 import dev.quorate.daemon.metrics.MetricFamily.Point;
 import dev.quorate.daemon.metrics.MetricFamily.Type;
 import dev.quorate.manager.spec.ClusterSpec.ObjectiveSettings;
@@ -42,11 +42,11 @@ final class RecoveryMetrics {
                             "Creation time of the newest snapshot verified to at least this level"
                                 + " (`checksum`, `structure`, `hashkv`, `restored`), as of the last"
                                 + " repository scan",
-                            Proven::takenAt),
+                            LevelSummary::takenAt),
                     verified(
                             "quorate_verify_last_success_timestamp_seconds",
                             "Time at which a snapshot was last verified to at least this level",
-                            Proven::verifiedAt),
+                            LevelSummary::verifiedAt),
                     perJob(
                             "quorate_backup_schedule_next_timestamp_seconds",
                             "Time of the job's next run (`snapshot`, `verification`, `retention`,"
@@ -61,13 +61,13 @@ final class RecoveryMetrics {
                             "quorate_backup_schedule_last_success_timestamp_seconds",
                             "Time of the job's last successful run",
                             (schedule, _) ->
-                                    schedule.standing()
-                                            .good()
+                                    schedule.status()
+                                            .lastSuccess()
                                             .map(good -> seconds(good.endedAt()))),
                     perJob(
                             "quorate_backup_schedule_consecutive_failures",
                             "Failed attempts since the job's last successful run",
-                            (schedule, _) -> Optional.of((double) schedule.standing().failures())),
+                            (schedule, _) -> Optional.of((double) schedule.status().failures())),
                     failures(
                             "quorate_backup_failures_total",
                             "Scheduled snapshots that failed, were suspect or found a corrupt"
@@ -120,7 +120,7 @@ final class RecoveryMetrics {
     }
 
     private static MetricFamily<ClusterSample> verified(
-            String name, String help, Function<Proven, Instant> time) {
+            String name, String help, Function<LevelSummary, Instant> time) {
         return new MetricFamily<>(
                 name,
                 Type.GAUGE,
@@ -163,7 +163,7 @@ final class RecoveryMetrics {
                         schedule(sample, kind).stream()
                                 .map(schedule ->
                                         point(
-                                                (double) schedule.standing().troubles(),
+                                                (double) schedule.status().totalProblems(),
                                                 sample.cluster())));
     }
 
@@ -176,7 +176,7 @@ final class RecoveryMetrics {
     private static Stream<Point> lastAttempt(ClusterSample sample) {
         return Stream.of(
                 schedule(sample, JobType.SNAPSHOT)
-                        .flatMap(schedule -> schedule.standing().lastTried()),
+                        .flatMap(schedule -> schedule.status().lastTried()),
                 sample.backup().map(LatestBackup::takenAt))
                 .flatMap(Optional::stream)
                 .max(Comparator.naturalOrder())

@@ -136,17 +136,17 @@ final class StateMetrics {
                             "quorate_archive_segments_total",
                             Type.COUNTER,
                             "Segments uploaded and read back",
-                            status -> status.deliveries().segments()),
+                            status -> status.uploads().segments()),
                     archive(
                             "quorate_archive_bytes_total",
                             Type.COUNTER,
                             "Bytes uploaded and read back",
-                            status -> status.deliveries().bytes()),
+                            status -> status.uploads().bytes()),
                     archive(
                             "quorate_archive_upload_failures_total",
                             Type.COUNTER,
                             "Failed segment uploads; each is retried",
-                            status -> status.deliveries().failures()),
+                            status -> status.uploads().failures()),
                     archive(
                             "quorate_archive_lineage_mismatch_total",
                             Type.COUNTER,
@@ -173,7 +173,7 @@ final class StateMetrics {
     }
 
     private static Optional<LatestBackup> choosable(ClusterSample sample) {
-        return sample.backup().flatMap(LatestBackup::choosable);
+        return sample.backup().flatMap(LatestBackup::selectable);
     }
 
     private static MetricFamily<ClusterSample> archive(

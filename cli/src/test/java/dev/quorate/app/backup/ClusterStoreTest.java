@@ -29,19 +29,19 @@ import java.util.Set;
 /// Tests opening a directory store that is empty.
 class ClusterStoreTest {
     @TempDir private Path root;
-    private StateDirectory home;
+    private StateDirectory stateDirectory;
     private Cluster cluster;
 
     @BeforeEach
     void prepare() throws IOException {
-        home = StateDirectory.open(root.resolve("home"));
+        stateDirectory = StateDirectory.open(root.resolve("home"));
         var spec =
                 new LocalClusterSpec((_, _) -> List.of(new PortPair(20_000, 21_000)), Set.of())
                         .create("dev", 1, EtcdVersion.DEFAULT, root.resolve("data"));
         cluster =
-                new ClusterRegistry(home, InstantSource.system(), new SecureRandom())
+                new ClusterRegistry(stateDirectory, InstantSource.system(), new SecureRandom())
                         .prepare(spec, "", Optional.empty());
-        Files.createDirectories(home.store());
+        Files.createDirectories(stateDirectory.store());
     }
 
     @AfterEach
@@ -65,10 +65,10 @@ class ClusterStoreTest {
 
     @Test
     void refusesEmptyStoreThatMayBeAnUnmountedDisk() throws Exception {
-        lastBackupWentTo(home.store());
-        var folder = home.store().resolve("dev");
+        lastBackupWentTo(stateDirectory.store());
+        var folder = stateDirectory.store().resolve("dev");
 
-        assertThatThrownBy(() -> ClusterStore.open(home, cluster))
+        assertThatThrownBy(() -> ClusterStore.open(stateDirectory, cluster))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
                         refusal -> {
@@ -79,15 +79,15 @@ class ClusterStoreTest {
                         });
 
         Files.createDirectory(folder);
-        ClusterStore.open(home, cluster).close();
+        ClusterStore.open(stateDirectory, cluster).close();
     }
 
     @Test
     void acceptsEmptyStoreAtNewAddress() throws Exception {
-        lastBackupWentTo(home.store().resolve("before"));
+        lastBackupWentTo(stateDirectory.store().resolve("before"));
 
-        ClusterStore.open(home, cluster).close();
+        ClusterStore.open(stateDirectory, cluster).close();
 
-        assertThat(home.store()).isEmptyDirectory();
+        assertThat(stateDirectory.store()).isEmptyDirectory();
     }
 }

@@ -32,7 +32,7 @@ class LastBackupTest {
     @BeforeEach
     void open() throws IOException {
         var shell = new Shell(directory.resolve("home"));
-        shell.found("dev");
+        shell.register("dev");
         cluster = shell.environment().app().clusters().open("dev");
     }
 
@@ -68,13 +68,13 @@ class LastBackupTest {
     }
 
     private void expectKnown(StoreAddress store) throws IOException {
-        var highest = LastBackup.highest(cluster, store);
+        var highest = LastBackup.highWatermark(cluster, store);
         assertThat(highest.archived()).contains(ARCHIVED);
         assertThat(highest.backup()).contains(BACKUP);
     }
 
     private void expectUnknown(StoreAddress store) throws IOException {
-        var highest = LastBackup.highest(cluster, store);
+        var highest = LastBackup.highWatermark(cluster, store);
         assertThat(highest.archived()).isEmpty();
         assertThat(highest.backup()).isEmpty();
     }
@@ -86,11 +86,11 @@ class LastBackupTest {
         recordWrites(used);
 
         expectKnown(used);
-        assertThat(LastBackup.highest(cluster, used).elsewhere()).isEmpty();
+        assertThat(LastBackup.highWatermark(cluster, used).elsewhere()).isEmpty();
         var next = new StoreAddress.Directory(directory.resolve("next"));
         expectUnknown(next);
         // The new store may be a copy, which should contain everything.
-        assertThat(LastBackup.highest(cluster, next).elsewhere())
+        assertThat(LastBackup.highWatermark(cluster, next).elsewhere())
                 .contains(new Elsewhere(used.identity(), ARCHIVED));
     }
 

@@ -26,7 +26,7 @@ class QuarantineServiceTest {
     @BeforeEach
     void quarantineData() throws IOException {
         shell = new Shell(directory.resolve("home"));
-        shell.found("dev");
+        shell.register("dev");
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             var at = cluster.spec().hosts().getFirst();
             Files.createDirectories(at.dataDir().resolve("member/wal"));
@@ -38,7 +38,7 @@ class QuarantineServiceTest {
     private Shell.Result purge(Shell by, String confirmation) {
         var command =
                 "member quarantine purge %s %s -c dev ".formatted(host, quarantined.getFileName());
-        return by.type((command + confirmation).split(" "));
+        return by.run((command + confirmation).split(" "));
     }
 
     @Test

@@ -51,7 +51,7 @@ class SpecLoaderTest {
 
         var read =
                 new Shell(directory.resolve("home"))
-                        .type("cluster", "create", "dev", "-f", file.toString(), "--dry-run");
+                        .run("cluster", "create", "dev", "-f", file.toString(), "--dry-run");
 
         assertThat(read.err())
                 .doesNotContain("error")
@@ -75,7 +75,7 @@ class SpecLoaderTest {
 
         var refused =
                 new Shell(directory.resolve("home"))
-                        .type("cluster", "create", "dev", "-f", file.toString());
+                        .run("cluster", "create", "dev", "-f", file.toString());
 
         assertThat(refused.exit()).isEqualTo(Failure.BAD_INPUT.exitCode());
         assertThat(refused.err()).contains(file + ": spec.hosts[0].address: 192.0.2.1 ");

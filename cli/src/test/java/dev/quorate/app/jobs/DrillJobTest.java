@@ -32,7 +32,7 @@ class DrillJobTest {
 
         var outcome = DrillJob.outcome(drill, Optional.empty());
 
-        assertThat(outcome.note()).isEqualTo("FAILED: found 8 keys, expected 9");
+        assertThat(outcome.message()).isEqualTo("FAILED: found 8 keys, expected 9");
     }
 
     @Test
@@ -56,7 +56,8 @@ class DrillJobTest {
 
         assertThat(DrillJob.outcome(drill, Optional.of(damage)))
                 .isEqualTo(
-                        Outcome.found("FAILED: backup x is corrupt", "quorate backup now -c dev"));
+                        Outcome.warning(
+                                "FAILED: backup x is corrupt", "quorate backup now -c dev"));
     }
 
     /// Reports an interruption in the same preemption as the S3 store.
@@ -76,10 +77,11 @@ class DrillJobTest {
                                 LockManager.class.getClassLoader(),
                                 new Class<?>[] {LockManager.class},
                                 (_, _, _) -> Optional.of("a command"));
-        try (var preemption = Preemption.over(locks)) {
+        try (var preemption = Preemption.watch(locks)) {
             assertThatExceptionOfType(OperatorException.class)
                     .isThrownBy(() ->
-                            DrillJob.unlessAsked(preemption, DrillJobTest::fetchUntilInterrupted))
+                            DrillJob.runPreemptibly(
+                                    preemption, DrillJobTest::fetchUntilInterrupted))
                     .satisfies(
                             problem -> assertThat(problem.code()).isEqualTo(ErrorCode.PREEMPTED));
         }
@@ -89,7 +91,7 @@ class DrillJobTest {
     void daemonRejectsMissingIdentityFileBeforeStarting() {
         var shell = new Shell(directory.resolve("home"));
 
-        var refused = shell.type("daemon", "run", "--identity", directory.resolve("a").toString());
+        var refused = shell.run("daemon", "run", "--identity", directory.resolve("a").toString());
 
         assertThat(refused.exit()).isEqualTo(2);
         assertThat(refused.err()).contains("a does not exist or is not a regular file");

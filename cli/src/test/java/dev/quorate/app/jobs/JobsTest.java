@@ -6,7 +6,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.restore.DrillServiceTest;
-import dev.quorate.backup.capture.SnapshotBackup.Captured;
+import dev.quorate.backup.capture.SnapshotBackup.Result;
 
 import org.junit.jupiter.api.Test;
 
@@ -15,8 +15,8 @@ import java.util.Optional;
 
 /// Tests the results of scheduled snapshots, whose warnings no user sees on a terminal.
 class JobsTest {
-    private static Captured skippingMember(String why, Optional<OperatorException> damaged) {
-        return new Captured(DrillServiceTest.BASE, Optional.empty(), List.of(why), damaged);
+    private static Result skippingMember(String why, Optional<OperatorException> damaged) {
+        return new Result(DrillServiceTest.BASE, Optional.empty(), List.of(why), damaged);
     }
 
     @Test
@@ -31,8 +31,8 @@ class JobsTest {
 
         var outcome = Jobs.outcome(skippingMember(corrupt.problem(), Optional.of(corrupt)));
 
-        assertThat(outcome.well()).isFalse();
-        assertThat(outcome.note())
+        assertThat(outcome.succeeded()).isFalse();
+        assertThat(outcome.message())
                 .isEqualTo(
                         "backup %s was created, but the snapshot from member dev-2 is corrupt"
                                 .formatted(DrillServiceTest.BASE.id()));
@@ -44,7 +44,7 @@ class JobsTest {
         var outcome =
                 Jobs.outcome(skippingMember("dev-2 gave no snapshot: DEADLINE", Optional.empty()));
 
-        assertThat(outcome.well()).isTrue();
-        assertThat(outcome.note()).endsWith("; warning: dev-2 gave no snapshot: DEADLINE");
+        assertThat(outcome.succeeded()).isTrue();
+        assertThat(outcome.message()).endsWith("; warning: dev-2 gave no snapshot: DEADLINE");
     }
 }

@@ -22,14 +22,14 @@ class PreemptionTest {
         var locks = new FileLockManager(directory);
         var held = new CountDownLatch(1);
         Thread command;
-        try (var _ = locks.takeYielding(Role.REVIEW, "the scheduled drill", "daemon");
-                var preemption = Preemption.over(locks)) {
+        try (var _ = locks.takeYielding(Role.VERIFY, "the scheduled drill", "daemon");
+                var preemption = Preemption.watch(locks)) {
             command =
                     Thread.ofVirtual()
                             .start(() -> {
                                 try (var _ =
                                         locks.claim(
-                                                Role.REVIEW,
+                                                Role.VERIFY,
                                                 "schedule run drill",
                                                 "ann",
                                                 Duration.ZERO)) {
@@ -40,7 +40,7 @@ class PreemptionTest {
                             });
             assertThatExceptionOfType(InterruptedException.class)
                     .isThrownBy(() -> held.await(30, TimeUnit.SECONDS));
-            assertThat(preemption.asked()).isTrue();
+            assertThat(preemption.preempted()).isTrue();
         }
 
         assertThat(Thread.currentThread().isInterrupted()).isFalse();
@@ -51,9 +51,9 @@ class PreemptionTest {
     @Test
     void jobContinuesWhenNoCommandWaits() throws Exception {
         var locks = new FileLockManager(directory);
-        try (var _ = locks.takeYielding(Role.REVIEW, "the scheduled drill", "daemon");
-                var preemption = Preemption.over(locks)) {
-            assertThat(preemption.asked()).isFalse();
+        try (var _ = locks.takeYielding(Role.VERIFY, "the scheduled drill", "daemon");
+                var preemption = Preemption.watch(locks)) {
+            assertThat(preemption.preempted()).isFalse();
         }
 
         assertThat(Thread.currentThread().isInterrupted()).isFalse();

@@ -79,10 +79,10 @@ public class DrillServiceTest {
     @Test
     void savesResultLocallyWhenBackupStoreIsUnreachable() throws Exception {
         var shell = new Shell(directory.resolve("home"));
-        shell.found("dev");
+        shell.register("dev");
         var app = shell.environment().app();
         try (var cluster = app.clusters().open("dev");
-                var scope = BackupScope.own(app.stateDirectory(), cluster)) {
+                var scope = BackupScope.openConfigured(app.stateDirectory(), cluster)) {
             Files.move(app.stateDirectory().store(), directory.resolve("away"));
 
             assertThatThrownBy(() ->
@@ -102,7 +102,7 @@ public class DrillServiceTest {
         assertThat(verification.id()).isEqualTo(BASE.id());
         assertThat(verification.level()).isEqualTo(VerificationLevel.RESTORED);
         assertThat(verification.evidence())
-                .contains(new VerificationEvidence.Drilled("3.6.16", revision, 9, 5000));
+                .contains(new VerificationEvidence.Restored("3.6.16", revision, 9, 5000));
     }
 
     @Test

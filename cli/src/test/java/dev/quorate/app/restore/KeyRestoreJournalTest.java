@@ -35,7 +35,7 @@ class KeyRestoreJournalTest {
     @BeforeEach
     void killRestore() throws IOException {
         shell = new Shell(directory.resolve("home"));
-        shell.found("dev");
+        shell.register("dev");
         cluster = shell.environment().app().clusters().open("dev");
         assertThatThrownBy(() ->
                         journal("app/", OnConflict.FAIL)
@@ -67,14 +67,14 @@ class KeyRestoreJournalTest {
     }
 
     private String listed() {
-        return shell.type("ops", "list").out();
+        return shell.run("ops", "list").out();
     }
 
     @Test
     void suggestsResumeCommandWithSameLineage() throws IOException {
         var id = cluster.state().journal().operations().getLast().id();
 
-        assertThat(shell.type("ops", "show", id).err())
+        assertThat(shell.run("ops", "show", id).err())
                 .contains(
                         "next:  quorate restore keys -c old --prefix app/ --to-revision"
                                 + " 00000000000000c1-aa@41 --into dev --on-conflict fail --store"

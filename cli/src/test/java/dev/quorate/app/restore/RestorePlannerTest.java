@@ -39,7 +39,7 @@ class RestorePlannerTest {
     @CsvSource({"32, 32", "2, 8"})
     void inheritsQuotaAndRecipientsOfSource(long sourceGiB, long expectedGiB) throws Exception {
         var shell = new Shell(directory.resolve("home"));
-        shell.found("dev");
+        shell.register("dev");
         var app = shell.environment().app();
         var destination =
                 new RestoreRequest.NewCluster("again", 1, Optional.empty(), Optional.empty());
@@ -47,12 +47,12 @@ class RestorePlannerTest {
                 new RestoreRequest(
                         new RestoreTarget.Latest(), destination, Optional.empty(), false, false);
         try (var cluster = app.clusters().open("dev");
-                var scope = BackupScope.own(app.stateDirectory(), cluster)) {
-            scope.backups().claim(manifest(cluster, sourceGiB << 30), cluster.pki().signer());
+                var scope = BackupScope.openConfigured(app.stateDirectory(), cluster)) {
+            scope.repository().claim(manifest(cluster, sourceGiB << 30), cluster.pki().signer());
 
             var spec =
                     new RestorePlanner(app, request)
-                            .spec(destination, scope.former(), plan(), ProgressListener.NONE);
+                            .spec(destination, scope.storedSpec(), plan(), ProgressListener.NONE);
 
             assertThat(spec.etcd().quotaBytes()).isEqualTo(expectedGiB << 30);
             assertThat(spec.backup().recipients()).containsExactly(RECIPIENT);
@@ -85,10 +85,10 @@ class RestorePlannerTest {
                         new RestoreTarget.Latest(),
                         new RestoreChain(base, 100, List.of()),
                         Optional.empty(),
-                        new RestorePoint.Lost(100, Optional.of(0L), false, List.of()),
+                        new RestorePoint.DataLoss(100, Optional.of(0L), false, List.of()),
                         List.of(),
                         List.of());
         return new RestorePlan(
-                choice, new RebuildOptions(RevisionBump.leftOut(), false, EtcdVersion.DEFAULT));
+                choice, new RebuildOptions(RevisionBump.disabled(), false, EtcdVersion.DEFAULT));
     }
 }

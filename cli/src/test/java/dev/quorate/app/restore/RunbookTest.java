@@ -30,8 +30,8 @@ class RunbookTest {
     @BeforeEach
     void write() throws IOException {
         shell = new Shell(directory.resolve("home"));
-        shell.found("dev");
-        book = shell.type("dr", "runbook", "-c", "dev").out();
+        shell.register("dev");
+        book = shell.run("dr", "runbook", "-c", "dev").out();
     }
 
     /// Commands inside sentences are overlooked by readers in a hurry, and by the test that runs
@@ -55,7 +55,7 @@ class RunbookTest {
     @Test
     void suggestsValidNameAndSizeForNewCluster() throws IOException {
         var longest = "a".repeat(57);
-        shell.found(longest);
+        shell.register(longest);
         try (var cluster = shell.environment().app().clusters().open(longest)) {
             var spec = cluster.spec();
             cluster.write(
@@ -66,7 +66,7 @@ class RunbookTest {
                             .withMembers(2));
         }
 
-        var written = shell.type("dr", "runbook", "-c", longest).out();
+        var written = shell.run("dr", "runbook", "-c", longest).out();
 
         assertThat(RESTORED.matcher(written).results())
                 .hasSize(7)

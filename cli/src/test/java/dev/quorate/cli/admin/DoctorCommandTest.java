@@ -19,7 +19,7 @@ class DoctorCommandTest {
     void runsAllChecksAndLeavesNoFiles() throws IOException {
         var shell = new Shell(directory.resolve("home"));
 
-        var result = shell.type("doctor");
+        var result = shell.run("doctor");
 
         assertThat(result.exit()).isIn(0, 3, 4);
         assertThat(result.out().lines().map(line -> line.split(" {2,}")[0]))
@@ -47,7 +47,7 @@ class DoctorCommandTest {
         var home = Files.createDirectory(directory.resolve("home"));
         Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxr-xr-x"));
 
-        var result = new Shell(home).type("doctor", "-o", "json");
+        var result = new Shell(home).run("doctor", "-o", "json");
 
         assertThat(result.exit()).isIn(3, 4);
         assertThat(result.out()).contains("chmod 700 " + home);
@@ -57,7 +57,7 @@ class DoctorCommandTest {
     void failsWhenStateDirectoryIsAFile() throws IOException {
         var home = Files.writeString(directory.resolve("home"), "");
 
-        var result = new Shell(home).type("doctor", "-o", "json");
+        var result = new Shell(home).run("doctor", "-o", "json");
 
         assertThat(result.exit()).isEqualTo(4);
         assertThat(result.out()).contains("not a directory", "\"verdict\" : \"FAILED\"");

@@ -25,12 +25,12 @@ class BackupNowCommandTest {
     void warnsAboutUnencryptedUploadToRemoteHost(String endpoint, boolean warns)
             throws IOException {
         var shell = new Shell(directory.resolve("home"));
-        shell.found("dev");
+        shell.register("dev");
         var store = "--store s3://backups/dev --s3-region eu-1 --s3-endpoint " + endpoint;
         try (var cluster = shell.environment().app().clusters().open("dev");
                 // Holding the lock prevents the upload.
                 var _ = cluster.lock(Role.BACKUP, "backup now", "alice")) {
-            var run = shell.type(("backup now -c dev " + store).split(" "));
+            var run = shell.run(("backup now -c dev " + store).split(" "));
 
             assertThat(run.exit()).as(run.err()).isEqualTo(9);
             assertThat(run.err().contains("unencrypted over HTTP")).isEqualTo(warns);

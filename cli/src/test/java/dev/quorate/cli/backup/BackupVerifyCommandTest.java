@@ -26,7 +26,7 @@ class BackupVerifyCommandTest {
     @BeforeEach
     void archiveOneChange() throws Exception {
         shell = new Shell(directory.resolve("home"));
-        shell.found("dev");
+        shell.register("dev");
         var start = LogPosition.start(new LineageId("00000000000000c1-aa"), 1);
         var app = shell.environment().app();
         try (var cluster = app.clusters().open("dev");
@@ -35,14 +35,14 @@ class BackupVerifyCommandTest {
             tail.begin(2);
             tail.event(false, new byte[] {1});
             tail.end(Instant.EPOCH, Instant.EPOCH);
-            var around = new ActiveSegment.Surroundings(AuthState.UNKNOWN, List.of());
-            var segment = tail.seal(directory, around, cluster.pki().signer());
+            var around = new ActiveSegment.FooterData(AuthState.UNKNOWN, List.of());
+            var segment = tail.finish(directory, around, cluster.pki().signer());
             opened.log(cluster).publish(segment);
         }
     }
 
     private String verify() {
-        var verify = shell.type("backup", "verify", "--share", "50%", "-c", "dev");
+        var verify = shell.run("backup", "verify", "--share", "50%", "-c", "dev");
         assertThat(verify.exit()).as(verify.err()).isZero();
         assertThat(verify.out()).contains("1 segment ");
         return verify.err();

@@ -7,7 +7,7 @@ import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.restore.DrillServiceTest;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.VerificationEvidence;
-import dev.quorate.backup.catalog.VerificationEvidence.Drilled;
+import dev.quorate.backup.catalog.VerificationEvidence.Restored;
 import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.SignatureStatus;
@@ -54,7 +54,7 @@ class BackupViewTest {
                         true);
         var app = new Shell(directory.resolve("home")).environment().app();
         try (var cluster = app.clusters().open("dev");
-                var scope = BackupScope.own(app.stateDirectory(), cluster)) {
+                var scope = BackupScope.openConfigured(app.stateDirectory(), cluster)) {
             var info = BackupInfo.of(backup, scope);
 
             assertThat(BackupView.lines(info))
@@ -68,11 +68,11 @@ class BackupViewTest {
 
     @Test
     void laterWeakerVerificationDoesNotChangeTheVerificationTime() throws IOException {
-        new Shell(directory.resolve("home")).found("dev");
+        new Shell(directory.resolve("home")).register("dev");
 
         expect(
                 VerificationLevel.RESTORED,
-                new Drilled("3.6.16", 110, 7, 3_900),
+                new Restored("3.6.16", 110, 7, 3_900),
                 "restored at revision 110 with etcd 3.6.16, 7 keys compared, serving after 3.90s",
                 "\"keys\":7");
         expect(

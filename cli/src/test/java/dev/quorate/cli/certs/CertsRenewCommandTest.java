@@ -1,7 +1,7 @@
 package dev.quorate.cli.certs;
 
-import static dev.quorate.cli.command.CertifiedMember.MEMBER;
-import static dev.quorate.cli.command.CertifiedMember.serial;
+import static dev.quorate.cli.command.MemberWithCertificates.MEMBER;
+import static dev.quorate.cli.command.MemberWithCertificates.serial;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,8 +12,8 @@ import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.MemberFiles;
 import dev.quorate.cli.Main;
 import dev.quorate.cli.Shell;
-import dev.quorate.cli.command.CertifiedMember;
 import dev.quorate.cli.command.Environment;
+import dev.quorate.cli.command.MemberWithCertificates;
 import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.state.LockManager.Role;
 
@@ -40,13 +40,13 @@ import java.util.stream.Stream;
 class CertsRenewCommandTest {
     @TempDir Path directory;
 
-    private CertifiedMember member;
+    private MemberWithCertificates member;
     private Shell shell;
     private MemberFiles files;
 
     @BeforeEach
     void oneMember() throws IOException {
-        member = CertifiedMember.in(directory.resolve("home"));
+        member = MemberWithCertificates.in(directory.resolve("home"));
         shell = member.shell();
         files = member.files();
     }
@@ -55,7 +55,7 @@ class CertsRenewCommandTest {
     void skipsCertificatesThatAreNotDue() throws IOException {
         var before = serial(files.server().read());
 
-        var renewal = shell.type("certs", "renew", "-c", "dev", "--yes");
+        var renewal = shell.run("certs", "renew", "-c", "dev", "--yes");
 
         assertThat(renewal.exit()).isZero();
         assertThat(renewal.out()).contains("Nothing to do");
@@ -67,7 +67,7 @@ class CertsRenewCommandTest {
         var before = serial(files.server().read());
         try (var _ = member.client(files.server()::read);
                 var _ = member.peer(files.peer()::read)) {
-            var renewal = shell.type("certs", "renew", "-c", "dev", "--all", "--yes", "-o", "json");
+            var renewal = shell.run("certs", "renew", "-c", "dev", "--all", "--yes", "-o", "json");
 
             assertThat(renewal.exit()).as(renewal.err()).isZero();
             assertThat(renewal.out())
@@ -76,7 +76,7 @@ class CertsRenewCommandTest {
                             "renew Quorate's client certificate",
                             "\"result\" : \"done\"");
             assertThat(serial(files.server().read())).isNotEqualTo(before);
-            assertThat(shell.type("certs", "status", "--deadline", "60s", "-c", "dev").exit())
+            assertThat(shell.run("certs", "status", "--deadline", "60s", "-c", "dev").exit())
                     .isZero();
         }
     }
@@ -85,12 +85,12 @@ class CertsRenewCommandTest {
     void historyRecordsStepsReasonsAndUser() throws IOException {
         try (var _ = member.client(files.server()::read);
                 var _ = member.peer(files.peer()::read)) {
-            shell.type("certs", "renew", "-c", "dev", "--all", "--yes");
+            shell.run("certs", "renew", "-c", "dev", "--all", "--yes");
         }
 
-        var table = shell.type("cluster", "history", "-c", "dev").out();
-        var steps = shell.type("cluster", "history", "-c", "dev", "--steps").out();
-        var document = shell.type("cluster", "history", "-c", "dev", "-o", "json").out();
+        var table = shell.run("cluster", "history", "-c", "dev").out();
+        var steps = shell.run("cluster", "history", "-c", "dev", "--steps").out();
+        var document = shell.run("cluster", "history", "-c", "dev", "-o", "json").out();
 
         assertThat(table).containsPattern("certs renew -c dev --all +\\S+ +2 +done");
         assertThat(steps)
@@ -112,27 +112,27 @@ class CertsRenewCommandTest {
                     .journal()
                     .beginUnplanned("renew", "ann", "certs renew -c dev", 1, Instant.now());
         }
-        assertThat(shell.type("ops", "list", "--all").out()).contains("INTERRUPTED");
+        assertThat(shell.run("ops", "list", "--all").out()).contains("INTERRUPTED");
 
-        shell.type("certs", "renew", "-c", "dev", "--all", "--yes");
+        shell.run("certs", "renew", "-c", "dev", "--all", "--yes");
 
-        assertThat(shell.type("ops", "list", "--all").out())
+        assertThat(shell.run("ops", "list", "--all").out())
                 .contains("ann")
                 .doesNotContain("INTERRUPTED");
     }
 
     @Test
     void historyRecordsUnverifiedRenewal() {
-        shell.type("certs", "renew", "-c", "dev", "--all", "--yes");
+        shell.run("certs", "renew", "-c", "dev", "--all", "--yes");
 
-        assertThat(shell.type("cluster", "history", "-c", "dev", "--steps").out())
+        assertThat(shell.run("cluster", "history", "-c", "dev", "--steps").out())
                 .contains(
                         "done, not all verified", "nothing is listening on the peer port of dev-1");
     }
 
     @Test
     void warnsWhenStoppedMemberCannotBeVerified() {
-        var renewal = shell.type("certs", "renew", "-c", "dev", "--all", "--yes");
+        var renewal = shell.run("certs", "renew", "-c", "dev", "--all", "--yes");
 
         assertThat(renewal.exit()).isEqualTo(3);
         assertThat(renewal.err())
@@ -143,7 +143,7 @@ class CertsRenewCommandTest {
     void dryRunRenewsNothing() throws IOException {
         var before = serial(files.server().read());
 
-        var renewal = shell.type("certs", "renew", "-c", "dev", "--all", "--dry-run");
+        var renewal = shell.run("certs", "renew", "-c", "dev", "--all", "--dry-run");
 
         assertThat(renewal.exit()).isZero();
         assertThat(renewal.out()).contains("Nothing was changed.");
@@ -154,7 +154,7 @@ class CertsRenewCommandTest {
     void requiresConfirmation() throws IOException {
         var before = serial(files.server().read());
 
-        var renewal = shell.type("certs", "renew", "-c", "dev", "--all");
+        var renewal = shell.run("certs", "renew", "-c", "dev", "--all");
 
         assertThat(renewal.exit()).isEqualTo(7);
         assertThat(renewal.err()).contains("--yes");
@@ -163,7 +163,7 @@ class CertsRenewCommandTest {
 
     @Test
     void unknownMemberIsNotFound() {
-        var renewal = shell.type("certs", "renew", "-c", "dev", "--member", "dev-9", "--yes");
+        var renewal = shell.run("certs", "renew", "-c", "dev", "--member", "dev-9", "--yes");
 
         assertThat(renewal.exit()).isEqualTo(5);
     }
@@ -178,7 +178,7 @@ class CertsRenewCommandTest {
         }
 
         assertThat(serial(files.server().read())).isNotEqualTo(before);
-        assertThat(shell.type("cluster", "history", "-c", "dev").out())
+        assertThat(shell.run("cluster", "history", "-c", "dev").out())
                 .containsPattern("certs renew -c dev --member dev-1 +daemon +1 +done")
                 .containsPattern("certs renew -c dev +daemon +1 +done");
     }
@@ -202,14 +202,14 @@ class CertsRenewCommandTest {
                 Stream.concat(
                         Stream.of("member", "maintenance", MEMBER, "-c", "dev", "--yes"),
                         Stream.of(options));
-        assertThat(shell.type(arguments.toArray(String[]::new)).exit()).isZero();
+        assertThat(shell.run(arguments.toArray(String[]::new)).exit()).isZero();
     }
 
     @Test
     void daemonStopsWhileAMemberServesAnOutdatedCertificate() throws Exception {
         issueDueCertificates();
         var earlier = files.server().read();
-        member.issueAnew();
+        member.reissue();
         try (var _ = member.client(() -> earlier);
                 var _ = member.peer(files.peer()::read)) {
             assertThatThrownBy(this::renewAutomatically)
@@ -217,7 +217,7 @@ class CertsRenewCommandTest {
                     .hasMessageContaining("client port of dev-1");
         }
 
-        assertThat(shell.type("cluster", "history", "-c", "dev").out()).doesNotContain("daemon");
+        assertThat(shell.run("cluster", "history", "-c", "dev").out()).doesNotContain("daemon");
     }
 
     /// Issues certificates with less than a third of their lifetime left. The CAs are backdated by
@@ -243,7 +243,7 @@ class CertsRenewCommandTest {
     void failsWhenAnotherOperationHoldsTheLock() throws IOException {
         try (var cluster = shell.environment().app().clusters().open("dev");
                 var _ = cluster.lock(Role.OPERATION, "member replace dev-1", "bob")) {
-            var renewal = shell.type("certs", "renew", "-c", "dev", "--all", "--yes");
+            var renewal = shell.run("certs", "renew", "-c", "dev", "--all", "--yes");
 
             assertThat(renewal.exit()).isEqualTo(9);
             assertThat(renewal.err()).contains("member replace dev-1 by bob");
@@ -255,7 +255,7 @@ class CertsRenewCommandTest {
     void ignoresLockWhenNothingIsDue() throws IOException {
         try (var cluster = shell.environment().app().clusters().open("dev");
                 var _ = cluster.lock(Role.OPERATION, "member replace dev-1", "bob")) {
-            var renewal = shell.type("certs", "renew", "-c", "dev", "--yes");
+            var renewal = shell.run("certs", "renew", "-c", "dev", "--yes");
 
             assertThat(renewal.exit()).as(renewal.err()).isZero();
             assertThat(renewal.out()).contains("Nothing to do");
@@ -311,7 +311,7 @@ class CertsRenewCommandTest {
     private void removeMember() throws IOException {
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             cluster.hosts().quarantine(member.host(), "removed");
-            cluster.pki().forgetMember(MEMBER);
+            cluster.pki().deleteMember(MEMBER);
         }
     }
 
@@ -323,7 +323,7 @@ class CertsRenewCommandTest {
     private Shell.Result runWhileLocked(Operation operation, String line) throws Exception {
         var ended = new CompletableFuture<Shell.Result>();
         var arguments = (line + " -c dev --wait").split(" ");
-        var command = new Thread(() -> ended.complete(shell.type(arguments)));
+        var command = new Thread(() -> ended.complete(shell.run(arguments)));
         try (var cluster = shell.environment().app().clusters().open("dev");
                 var _ = cluster.lock(Role.OPERATION, "member replace dev-1", "bob")) {
             command.start();

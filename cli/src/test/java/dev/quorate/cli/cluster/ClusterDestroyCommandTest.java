@@ -23,13 +23,13 @@ class ClusterDestroyCommandTest {
         var shell = new Shell(directory.resolve("home"));
         var version = EtcdVersion.DEFAULT.toString();
         var release = EtcdCommandsTest.release(directory, version).toString();
-        assertThat(shell.type("etcd", "install", version, "--from", release).exit()).isZero();
-        shell.found("dev");
+        assertThat(shell.run("etcd", "install", version, "--from", release).exit()).isZero();
+        shell.register("dev");
         var home = shell.environment().app().stateDirectory().cluster("dev").orElseThrow();
         home.write(home.record().in(State.BOOTSTRAPPING));
         var partial = Files.createDirectories(shell.home().resolve("data/.dev-1.restoring/member"));
 
-        var destroyed = shell.type("cluster", "destroy", "dev", "--confirm", "dev");
+        var destroyed = shell.run("cluster", "destroy", "dev", "--confirm", "dev");
 
         assertThat(destroyed.exit()).as(destroyed.err()).isZero();
         assertThat(partial.getParent()).doesNotExist();

@@ -23,7 +23,7 @@ class ClusterHistoryTest {
     @Test
     void tableFitsTheLineWidthAndWideTableIsComplete() throws IOException {
         var shell = new Shell(directory.resolve("home"));
-        shell.found("dev");
+        shell.register("dev");
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             var now = Instant.now();
             var intent = new Intent.Reconcile();
@@ -33,8 +33,8 @@ class ClusterHistoryTest {
                     .close(RESULT, now);
         }
 
-        var table = shell.type("cluster", "history", "dev").out();
-        var wide = shell.type("cluster", "history", "dev", "-o", "wide").out();
+        var table = shell.run("cluster", "history", "dev").out();
+        var wide = shell.run("cluster", "history", "dev", "-o", "wide").out();
 
         assertThat(table).contains("member stop dev-1", "refused: cannot stop dev-1");
         assertThat(table.lines())

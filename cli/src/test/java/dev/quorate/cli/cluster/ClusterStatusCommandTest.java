@@ -90,8 +90,8 @@ class ClusterStatusCommandTest {
 
     /// Checks that the text, the JSON and the exit code agree, and returns the JSON.
     private JsonNode expectVerdict(String verdict, int exitCode, String conditionType) {
-        var text = shell.type("cluster", "status", NAME, "--deadline", "20s");
-        var json = shell.type("cluster", "status", NAME, "--deadline", "20s", "-o", "json");
+        var text = shell.run("cluster", "status", NAME, "--deadline", "20s");
+        var json = shell.run("cluster", "status", NAME, "--deadline", "20s", "-o", "json");
         var status = ResultJson.mapper().readTree(json.out());
 
         assertThat(text.out()).contains("\nStatus     " + verdict);

@@ -31,7 +31,7 @@ class RecoveryStatusTest {
     @ValueSource(booleans = {true, false})
     void suspectSnapshotsDoNotCountTowardTheRpo(boolean suspect) throws Exception {
         var shell = new Shell(directory.resolve("home"));
-        shell.found("dev");
+        shell.register("dev");
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             var spec = cluster.state().specFile();
             Files.writeString(spec, Files.readString(spec) + "  objectives: {rpo: 2h}\n");
@@ -70,7 +70,7 @@ class RecoveryStatusTest {
     @Test
     void archiverThatWaitsForTheStoreIsFailing() throws Exception {
         var shell = new Shell(directory.resolve("home"));
-        shell.found("dev");
+        shell.register("dev");
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             var now = cluster.record().createdAt();
             var heartbeat =
@@ -112,14 +112,14 @@ class RecoveryStatusTest {
     @Test
     void revisionsRemovedByRetentionAreNotGaps() throws Exception {
         var shell = new Shell(directory.resolve("home"));
-        shell.found("dev");
+        shell.register("dev");
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             var now = cluster.record().createdAt();
             var gaps =
                     List.of(
-                            new RepositorySummary.Hole(5, 9, List.of(Gap.RETENTION)),
-                            new RepositorySummary.Hole(20, 29, List.of("store outage")),
-                            new RepositorySummary.Hole(40, 49, List.of()));
+                            new RepositorySummary.MissingRange(5, 9, List.of(Gap.RETENTION)),
+                            new RepositorySummary.MissingRange(20, 29, List.of("store outage")),
+                            new RepositorySummary.MissingRange(40, 49, List.of()));
             var summary =
                     new RepositorySummary(
                             1,

@@ -1,7 +1,7 @@
 package dev.quorate.cli.command;
 
-import static dev.quorate.cli.command.CertifiedMember.MEMBER;
-import static dev.quorate.cli.command.CertifiedMember.serial;
+import static dev.quorate.cli.command.MemberWithCertificates.MEMBER;
+import static dev.quorate.cli.command.MemberWithCertificates.serial;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -30,13 +30,13 @@ import java.util.concurrent.TimeoutException;
 class CertsCommandsTest {
     @TempDir Path directory;
 
-    private CertifiedMember member;
+    private MemberWithCertificates member;
     private Shell shell;
     private MemberFiles files;
 
     @BeforeEach
     void oneMember() throws IOException {
-        member = CertifiedMember.in(directory.resolve("home"));
+        member = MemberWithCertificates.in(directory.resolve("home"));
         shell = member.shell();
         files = member.files();
     }
@@ -49,7 +49,7 @@ class CertsCommandsTest {
     void succeedsWhenMembersServeCurrentCertificates() throws IOException {
         try (var _ = member.client(files.server()::read);
                 var _ = member.peer(files.peer()::read)) {
-            var status = shell.type("certs", "status", "--deadline", "60s", "-c", "dev");
+            var status = shell.run("certs", "status", "--deadline", "60s", "-c", "dev");
 
             assertThat(status.exit()).as(status.err()).isZero();
             assertThat(status.out()).contains("KIND", "SERVED");
@@ -64,11 +64,11 @@ class CertsCommandsTest {
     @Test
     void warnsWhenMemberServesPreviousCertificate() throws IOException {
         var earlier = files.server().read();
-        member.issueAnew();
+        member.reissue();
         try (var _ = member.client(() -> earlier);
                 var _ = member.peer(files.peer()::read)) {
             var status =
-                    shell.type("certs", "status", "--deadline", "60s", "-c", "dev", "-o", "json");
+                    shell.run("certs", "status", "--deadline", "60s", "-c", "dev", "-o", "json");
 
             assertThat(status.exit()).isEqualTo(3);
             assertThat(status.out()).contains("\"match\" : \"OTHER\"", serial(earlier));
@@ -81,7 +81,7 @@ class CertsCommandsTest {
 
     @Test
     void warnsWhenMemberIsUnreachable() {
-        var status = shell.type("certs", "status", "--deadline", "60s", "-c", "dev");
+        var status = shell.run("certs", "status", "--deadline", "60s", "-c", "dev");
 
         assertThat(status.exit()).isEqualTo(3);
         assertThat(status.out()).contains("unreachable");
@@ -93,10 +93,10 @@ class CertsCommandsTest {
                 var _ = member.peer(files.peer()::read)) {
             var due =
                     later(Duration.ofDays(75))
-                            .type("certs", "status", "--deadline", "60s", "-c", "dev");
+                            .run("certs", "status", "--deadline", "60s", "-c", "dev");
             var expired =
                     later(Duration.ofDays(91))
-                            .type("certs", "status", "--deadline", "60s", "-c", "dev");
+                            .run("certs", "status", "--deadline", "60s", "-c", "dev");
 
             assertThat(due.exit()).isEqualTo(3);
             assertThat(due.err())
@@ -117,8 +117,8 @@ class CertsCommandsTest {
             cluster.pki().issueClient("app", Duration.ofDays(1), Instant.now());
         }
 
-        var ofAnApplication = later(Duration.ofDays(2)).type("cluster", "status", "-c", "dev");
-        var ofTheMember = later(Duration.ofDays(91)).type("cluster", "status", "-c", "dev");
+        var ofAnApplication = later(Duration.ofDays(2)).run("cluster", "status", "-c", "dev");
+        var ofTheMember = later(Duration.ofDays(91)).run("cluster", "status", "-c", "dev");
 
         assertThat(ofAnApplication.err()).contains("Next: ").doesNotContain("certs renew");
         assertThat(ofTheMember.err()).contains("Next: quorate certs renew -c dev");
@@ -128,7 +128,7 @@ class CertsCommandsTest {
     void unusableFileIsCriticalAndNamed() throws IOException {
         Files.writeString(files.server().keyFile(), "nothing");
 
-        var status = shell.type("certs", "status", "--deadline", "60s", "-c", "dev");
+        var status = shell.run("certs", "status", "--deadline", "60s", "-c", "dev");
 
         assertThat(status.exit()).isEqualTo(4);
         assertThat(status.out()).contains("unusable");
@@ -140,7 +140,7 @@ class CertsCommandsTest {
         var both = new CyclicBarrier(2);
         try (var _ = member.client(() -> afterBothAreProbed(both, files.server()));
                 var _ = member.peer(() -> afterBothAreProbed(both, files.peer()))) {
-            var status = shell.type("certs", "status", "--deadline", "20s", "-c", "dev");
+            var status = shell.run("certs", "status", "--deadline", "20s", "-c", "dev");
 
             assertThat(status.exit()).as(status.err()).isZero();
         }
@@ -160,7 +160,7 @@ class CertsCommandsTest {
     void issuesClientCertificate() throws IOException {
         var out = directory.resolve("app");
 
-        var issued = shell.type("certs", "issue", "app", "-c", "dev", "--out", out.toString());
+        var issued = shell.run("certs", "issue", "app", "-c", "dev", "--out", out.toString());
 
         assertThat(issued.exit()).as(issued.err()).isZero();
         assertThat(issued.out())
@@ -173,7 +173,7 @@ class CertsCommandsTest {
                 .isEqualTo("rw-------");
         assertThat(
                         row(
-                                shell.type("certs", "status", "--deadline", "60s", "-c", "dev")
+                                shell.run("certs", "status", "--deadline", "60s", "-c", "dev")
                                         .out(),
                                 "client  app"))
                 .isNotEmpty();
@@ -184,18 +184,18 @@ class CertsCommandsTest {
         var out = Files.createDirectory(directory.resolve("app"));
         Files.writeString(out.resolve("key.pem"), "precious");
 
-        var issued = shell.type("certs", "issue", "app", "-c", "dev", "--out", out.toString());
+        var issued = shell.run("certs", "issue", "app", "-c", "dev", "--out", out.toString());
 
         assertThat(issued.exit()).isEqualTo(2);
         assertThat(out.resolve("key.pem")).hasContent("precious");
         assertThat(out.resolve("cert.pem")).doesNotExist();
-        assertThat(shell.type("certs", "status", "--deadline", "60s", "-c", "dev").out())
+        assertThat(shell.run("certs", "status", "--deadline", "60s", "-c", "dev").out())
                 .doesNotContain(" app ");
     }
 
     @Test
     void rejectsReservedClientName() {
-        var issued = shell.type("certs", "issue", "quorate", "-c", "dev");
+        var issued = shell.run("certs", "issue", "quorate", "-c", "dev");
 
         assertThat(issued.exit()).isEqualTo(2);
         assertThat(issued.err()).contains("reserved for Quorate's client certificate");
@@ -203,7 +203,7 @@ class CertsCommandsTest {
 
     @Test
     void rejectsNameWithPathSeparator() {
-        var issued = shell.type("certs", "issue", "../app", "-c", "dev");
+        var issued = shell.run("certs", "issue", "../app", "-c", "dev");
 
         assertThat(issued.exit()).isEqualTo(2);
     }

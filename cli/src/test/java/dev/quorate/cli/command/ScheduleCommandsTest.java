@@ -33,7 +33,7 @@ class ScheduleCommandsTest {
     @BeforeEach
     void createCluster() throws IOException {
         shell = new Shell(directory.resolve("home"), () -> now);
-        shell.found(NAME);
+        shell.register(NAME);
         var file = directory.resolve("home/clusters/dev/cluster.yaml");
         var hourly = "cron: \"0 * * * *\"\n      timeZone: UTC";
         var spec = Files.readString(file);
@@ -43,14 +43,14 @@ class ScheduleCommandsTest {
     }
 
     private String run(String... arguments) {
-        var result = shell.type(arguments);
+        var result = shell.run(arguments);
         assertThat(result.exit()).as(result.err()).isZero();
         return result.out() + result.err();
     }
 
     /// Runs what the daemon would run at the given time.
     private Optional<JobRun> daemon(String time) throws IOException, InterruptedException {
-        return daemon(time, _ -> Outcome.well("stored"));
+        return daemon(time, _ -> Outcome.succeeded("stored"));
     }
 
     private Optional<JobRun> daemon(String time, Job work)
@@ -94,7 +94,7 @@ class ScheduleCommandsTest {
                             "mount it");
                 });
 
-        var list = shell.type("backup", "schedule", "list", "-c", NAME);
+        var list = shell.run("backup", "schedule", "list", "-c", NAME);
 
         assertThat(list.exit()).isNotZero();
         assertThat(list.out()).containsPattern("snapshot .+ failing ");

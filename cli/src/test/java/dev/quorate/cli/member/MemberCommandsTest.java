@@ -85,7 +85,7 @@ class MemberCommandsTest {
         try (var _ = serve(7)) {
             var before = spec();
 
-            var added = shell.type("member", "add", "-c", NAME, "--yes");
+            var added = shell.run("member", "add", "-c", NAME, "--yes");
 
             assertThat(added.exit()).as(added.err()).isEqualTo(6);
             assertThat(added.err()).contains("has 7 voters and the maximum is 7");
@@ -98,7 +98,7 @@ class MemberCommandsTest {
         serve(3).close();
         var before = spec();
 
-        var added = shell.type("member", "add", "-c", NAME, "--yes");
+        var added = shell.run("member", "add", "-c", NAME, "--yes");
 
         assertThat(added.exit()).as(added.err()).isEqualTo(10);
         assertThat(added.err()).contains("next:  quorate cluster status -c " + NAME);
@@ -112,7 +112,7 @@ class MemberCommandsTest {
                 cluster.state().write(cluster.record().in(State.BOOTSTRAPPING));
             }
 
-            var status = shell.type("cluster", "status", NAME, "--deadline", "20s");
+            var status = shell.run("cluster", "status", NAME, "--deadline", "20s");
 
             assertThat(status.exit()).as(status.out() + status.err()).isEqualTo(3);
             assertThat(status.out())
@@ -124,13 +124,13 @@ class MemberCommandsTest {
     @Test
     void repeatingAnAddInterruptedAtItsEndAddsNoSecondMember() throws IOException {
         try (var _ = serve(3)) {
-            var first = shell.type("member", "add", "-c", NAME, "--dry-run");
+            var first = shell.run("member", "add", "-c", NAME, "--dry-run");
             assertThat(first.out()).as(first.err()).contains("Would take ");
 
             try (var cluster = shell.environment().app().clusters().open(NAME)) {
                 beginAddition(cluster);
             }
-            var again = shell.type("member", "add", "-c", NAME, "--dry-run");
+            var again = shell.run("member", "add", "-c", NAME, "--dry-run");
 
             assertThat(again.out()).as(again.err()).contains("Nothing to do: 3/3 members healthy");
         }
@@ -148,7 +148,7 @@ class MemberCommandsTest {
         try (var cluster = shell.environment().app().clusters().open(NAME)) {
             beginAddition(cluster);
             var journal = cluster.state().journal();
-            journal.resume(journal.open().orElseThrow(), 2, ClusterReconciler.PERSON)
+            journal.resume(journal.open().orElseThrow(), 2, ClusterReconciler.USER)
                     .close(result, voters, Instant.now());
         }
     }
@@ -158,14 +158,14 @@ class MemberCommandsTest {
     void repeatingAnAddThatTheDaemonFinishedAddsNoSecondMember() throws IOException {
         try (var _ = serve(3)) {
             endAdditionAsDaemon("3/3 members healthy", List.of(new MemberId(1)));
-            var again = shell.type("member", "add", "-c", NAME, "--dry-run");
+            var again = shell.run("member", "add", "-c", NAME, "--dry-run");
             assertThat(again.out()).as(again.err()).contains("Nothing to do: 3/3 members healthy");
             assertThat(again.err()).contains("run the command again to add another member");
 
             try (var cluster = shell.environment().app().clusters().open(NAME)) {
                 beginAddition(cluster).close("3/3 members healthy", Instant.now());
             }
-            var another = shell.type("member", "add", "-c", NAME, "--dry-run");
+            var another = shell.run("member", "add", "-c", NAME, "--dry-run");
             assertThat(another.out()).as(another.err()).contains("Would take ");
         }
     }
@@ -176,7 +176,7 @@ class MemberCommandsTest {
         try (var _ = serve(3)) {
             endAdditionAsDaemon("refused: no host is empty", List.of());
 
-            var again = shell.type("member", "add", "-c", NAME, "--dry-run");
+            var again = shell.run("member", "add", "-c", NAME, "--dry-run");
 
             assertThat(again.out()).as(again.err()).contains("Nothing to do: 3/3 members healthy");
             assertThat(again.err()).doesNotContain("run the command again");
@@ -191,7 +191,7 @@ class MemberCommandsTest {
             var before = spec();
             var line = "member replace local-1 -c " + NAME + " --dry-run";
 
-            var first = shell.type(line.split(" "));
+            var first = shell.run(line.split(" "));
             assertThat(first.exit()).as(first.err()).isZero();
             assertThat(first.err())
                     .containsSubsequence("on local-2 as a learner", "Promote ", "Remove local-1");
@@ -202,7 +202,7 @@ class MemberCommandsTest {
                                     FreePorts.of(shell.home()),
                                     LocalClusterSpec.portsOf(List.of(before)))
                             .withMoreLocalHosts(before, 1, shell.home().resolve("data")));
-            var second = shell.type(line.split(" "));
+            var second = shell.run(line.split(" "));
             assertThat(second.err()).contains("on local-2 as a learner").doesNotContain("local-3");
         }
     }
@@ -233,7 +233,7 @@ class MemberCommandsTest {
             hosts.set(2, withFailedDisk(hosts.get(2)));
             write(spec().withHosts(hosts));
 
-            var plan = shell.type("member", "replace", "local-3", "-c", NAME, "--dry-run");
+            var plan = shell.run("member", "replace", "local-3", "-c", NAME, "--dry-run");
 
             assertThat(plan.exit()).as(plan.err()).isZero();
             assertThat(plan.err())
@@ -254,7 +254,7 @@ class MemberCommandsTest {
             Files.writeString(data.resolve("local-4"), "");
 
             for (var command : List.of("member add", "cluster scale 5")) {
-                var plan = shell.type((command + " -c " + NAME + " --dry-run").split(" "));
+                var plan = shell.run((command + " -c " + NAME + " --dry-run").split(" "));
 
                 assertThat(plan.err()).contains("on local-5 as a learner");
             }
@@ -268,7 +268,7 @@ class MemberCommandsTest {
                     List.of(
                             "member replace local-3 --with local-3 -c " + NAME,
                             "cluster leader move local-2 -c " + NAME)) {
-                var plan = shell.type((command + " --dry-run").split(" "));
+                var plan = shell.run((command + " --dry-run").split(" "));
 
                 assertThat(plan.err()).contains("Plan: " + command + System.lineSeparator());
             }
@@ -289,7 +289,7 @@ class MemberCommandsTest {
             }
 
             var plan =
-                    shell.type(
+                    shell.run(
                             ("member replace local-3 --with local-3 -c " + NAME + " --dry-run")
                                     .split(" "));
 
@@ -305,7 +305,7 @@ class MemberCommandsTest {
                         "member add local-2 -c " + NAME,
                         "member replace local-1 --with local-2 -c " + NAME
                     }) {
-                var taken = shell.type((line + " --yes").split(" "));
+                var taken = shell.run((line + " --yes").split(" "));
 
                 assertThat(taken.exit()).as(taken.err()).isEqualTo(6);
                 assertThat(taken.err())
@@ -314,7 +314,7 @@ class MemberCommandsTest {
                                         + " cluster");
             }
             var unknown =
-                    shell.type("member", "replace", "local-1", "--with", "nowhere", "-c", NAME);
+                    shell.run("member", "replace", "local-1", "--with", "nowhere", "-c", NAME);
 
             assertThat(unknown.exit()).isEqualTo(2);
             assertThat(unknown.err()).contains("host \"nowhere\" is not in the spec");
@@ -324,7 +324,7 @@ class MemberCommandsTest {
     @Test
     void planWarnsAboutMembersWhoseFlagsDifferFromTheSpec() throws IOException {
         try (var _ = serve(1)) {
-            var plan = shell.type("cluster", "plan", "-c", NAME);
+            var plan = shell.run("cluster", "plan", "-c", NAME);
 
             assertThat(plan.exit()).as(plan.err()).isZero();
             assertThat(plan.out()).contains("Nothing to do: 1/1 members healthy");

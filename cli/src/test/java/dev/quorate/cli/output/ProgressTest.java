@@ -25,9 +25,9 @@ class ProgressTest {
     @Test
     void showsNothingForQuickWork() {
         try (var progress = progress(false)) {
-            progress.begun("storing", 10 * MIB);
+            progress.started("storing", 10 * MIB);
             millisPass(1900);
-            progress.moved(10 * MIB);
+            progress.transferred(10 * MIB);
         }
 
         assertThat(err.toString()).isEmpty();
@@ -36,10 +36,10 @@ class ProgressTest {
     @Test
     void printsALineEveryTwoSecondsWithoutATerminal() {
         try (var progress = progress(false)) {
-            progress.begun("storing", 10 * MIB);
+            progress.started("storing", 10 * MIB);
             for (int second = 1; second <= 5; second++) {
                 millisPass(1000);
-                progress.moved(MIB);
+                progress.transferred(MIB);
             }
         }
 
@@ -52,9 +52,9 @@ class ProgressTest {
     @Test
     void drawsAndErasesABarOnATerminal() {
         try (var progress = progress(true)) {
-            progress.begun("storing", 10 * MIB);
+            progress.started("storing", 10 * MIB);
             millisPass(2000);
-            progress.moved(5 * MIB);
+            progress.transferred(5 * MIB);
             assertThat(err.toString()).contains("[===============               ]");
         }
 
@@ -64,9 +64,9 @@ class ProgressTest {
     @Test
     void erasesTheBarBeforeANote() {
         try (var progress = progress(true)) {
-            progress.begun("fetching", 10 * MIB);
+            progress.started("fetching", 10 * MIB);
             millisPass(2000);
-            progress.moved(5 * MIB);
+            progress.transferred(5 * MIB);
             progress.note("trying another source");
         }
 
@@ -76,9 +76,9 @@ class ProgressTest {
     @Test
     void showsBytesTransferredWhenTotalIsUnknown() {
         try (var progress = progress(false)) {
-            progress.begun("streaming", 0);
+            progress.started("streaming", 0);
             millisPass(4000);
-            progress.moved(8 * MIB);
+            progress.transferred(8 * MIB);
         }
 
         assertThat(err.toString().strip()).isEqualTo("… streaming: 8 MiB, 2 MiB/s");

@@ -34,7 +34,7 @@ class ObjectivesTest {
                     {"format": 1, "at": "2026-03-01T11:00:00Z", "problem": %s, "tookMillis": %d, "phases": {}, "revision": 41}
                     """
                             .formatted(problem, tookMillis));
-            return shell.type("cluster", "status", NAME, "--deadline", "20s");
+            return shell.run("cluster", "status", NAME, "--deadline", "20s");
         }
     }
 

@@ -71,12 +71,12 @@ class MetricsPageTest {
 
     /// Scrapes a cluster that has a value for every metric.
     private String scraped() throws IOException, InterruptedException {
-        var known = KnownCluster.in(root, "dev").withBackup();
-        var metrics = new Metrics("1.2.3", InstantSource.fixed(KnownCluster.NOW));
-        metrics.archives(_ -> Optional.of(KnownCluster.archive()));
-        var collector = metrics.begin(known.home());
-        collector.looked(known.spec(), known.whole(), Duration.ofMillis(20));
-        collector.decided(KnownCluster.note("refused", "PAUSED"));
+        var known = ClusterFixture.in(root, "dev").withBackup();
+        var metrics = new Metrics("1.2.3", InstantSource.fixed(ClusterFixture.NOW));
+        metrics.archives(_ -> Optional.of(ClusterFixture.archive()));
+        var collector = metrics.register(known.state());
+        collector.observed(known.spec(), known.healthyView(), Duration.ofMillis(20));
+        collector.decided(ClusterFixture.decision("refused", "PAUSED"));
         collector.read(known.operations());
         collector.storeProbed(new StoreProbeResult(true, Optional.of(Duration.ZERO)));
         var loopback = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);

@@ -29,7 +29,7 @@ import java.util.Optional;
 class MetricsServerTest {
     @TempDir Path root;
 
-    private volatile Instant now = KnownCluster.NOW;
+    private volatile Instant now = ClusterFixture.NOW;
     private Metrics metrics;
     private MetricsServer server;
 
@@ -52,9 +52,9 @@ class MetricsServerTest {
 
     @Test
     void reportsMemberHealthAndFailureTolerance() throws Exception {
-        var known = KnownCluster.in(root, "dev");
-        var collector = metrics.begin(known.home());
-        collector.looked(known.spec(), known.whole(), Duration.ofMillis(3));
+        var known = ClusterFixture.in(root, "dev");
+        var collector = metrics.register(known.state());
+        collector.observed(known.spec(), known.healthyView(), Duration.ofMillis(3));
 
         assertThat(scrape())
                 .contains(
@@ -72,8 +72,8 @@ class MetricsServerTest {
                         "quorate_cluster_probe_duration_seconds_bucket{cluster=\"dev\",le=\"0.005\"}"
                             + " 1\n");
 
-        collector.looked(known.spec(), known.view(1), Duration.ofSeconds(20));
-        collector.decided(KnownCluster.note("refused", "QUORUM_LOST"));
+        collector.observed(known.spec(), known.view(1), Duration.ofSeconds(20));
+        collector.decided(ClusterFixture.decision("refused", "QUORUM_LOST"));
 
         assertThat(scrape())
                 .contains(
@@ -96,8 +96,8 @@ class MetricsServerTest {
     /// etcd names a member `default` if it was given no name.
     @Test
     void labelsMembersWithTheSameNameById() throws Exception {
-        var known = KnownCluster.in(root, "dev");
-        var whole = known.whole();
+        var known = ClusterFixture.in(root, "dev");
+        var whole = known.healthyView();
         var members =
                 whole.members().stream()
                         .map(MemberView::member)
@@ -111,7 +111,7 @@ class MetricsServerTest {
                         .toList();
         var list = new Membership(7, 2, true, members);
         var view = new ClusterView(whole.at(), Optional.of(list), whole.hosts());
-        metrics.begin(known.home()).looked(known.spec(), view, Duration.ofMillis(3));
+        metrics.register(known.state()).observed(known.spec(), view, Duration.ofMillis(3));
 
         var healthy = "quorate_member_healthy{cluster=\"dev\",member=\"%s\"} 1.0\n";
         assertThat(scrape())
@@ -123,8 +123,8 @@ class MetricsServerTest {
 
     @Test
     void countsOperationsByKindAndResult() throws Exception {
-        var known = KnownCluster.in(root, "dev");
-        metrics.begin(known.home()).read(known.operations());
+        var known = ClusterFixture.in(root, "dev");
+        metrics.register(known.state()).read(known.operations());
 
         assertThat(scrape())
                 .contains(
@@ -141,10 +141,10 @@ class MetricsServerTest {
 
     @Test
     void reportsBackupAndRecoveryMetrics() throws Exception {
-        var known = KnownCluster.in(root, "dev").withBackup();
-        metrics.archives(_ -> Optional.of(KnownCluster.archive()));
-        var collector = metrics.begin(known.home());
-        collector.looked(known.spec(), known.whole(), Duration.ofMillis(3));
+        var known = ClusterFixture.in(root, "dev").withBackup();
+        metrics.archives(_ -> Optional.of(ClusterFixture.archive()));
+        var collector = metrics.register(known.state());
+        collector.observed(known.spec(), known.healthyView(), Duration.ofMillis(3));
         collector.storeProbed(new StoreProbeResult(false, Optional.of(Duration.ofMillis(-2500))));
 
         assertThat(scrape())
@@ -168,10 +168,10 @@ class MetricsServerTest {
                                 + seconds("2026-03-01T11:59:58Z"),
                         "quorate_auto_repair_enabled{cluster=\"dev\"} 1.0\n");
 
-        known.home()
+        known.state()
                 .writeOrders(
                         new Suspensions(
-                                Optional.of(new Pause("maintenance", "ops", KnownCluster.NOW)),
+                                Optional.of(new Pause("maintenance", "ops", ClusterFixture.NOW)),
                                 Map.of()));
 
         assertThat(scrape()).contains("quorate_auto_repair_enabled{cluster=\"dev\"} 0.0\n");
@@ -179,8 +179,9 @@ class MetricsServerTest {
 
     @Test
     void exportsTheRpoAndTheConditionThatFollowsFromIt() throws Exception {
-        var known = KnownCluster.in(root, "dev").withBackup();
-        metrics.begin(known.home()).looked(known.spec(), known.whole(), Duration.ofMillis(3));
+        var known = ClusterFixture.in(root, "dev").withBackup();
+        metrics.register(known.state())
+                .observed(known.spec(), known.healthyView(), Duration.ofMillis(3));
         assertThat(scrape())
                 .contains(
                         "quorate_rpo_seconds{cluster=\"dev\"} 2.0\n",
@@ -195,9 +196,9 @@ class MetricsServerTest {
 
     @Test
     void exportsConditionsAndTheVerdict() throws Exception {
-        var known = KnownCluster.in(root, "dev").withBackup();
-        var collector = metrics.begin(known.home());
-        collector.looked(known.spec(), known.view(2), Duration.ofMillis(3));
+        var known = ClusterFixture.in(root, "dev").withBackup();
+        var collector = metrics.register(known.state());
+        collector.observed(known.spec(), known.view(2), Duration.ofMillis(3));
         assertThat(scrape())
                 .contains(
                         condition("degraded", "MemberUnhealthy", 1),
@@ -207,7 +208,7 @@ class MetricsServerTest {
                         condition("critical", "QuorumLost", 0),
                         health("degraded", 1),
                         health("critical", 0));
-        collector.looked(known.spec(), known.view(1), Duration.ofMillis(3));
+        collector.observed(known.spec(), known.view(1), Duration.ofMillis(3));
         assertThat(scrape())
                 .contains(
                         condition("critical", "QuorumLost", 1),
@@ -228,8 +229,8 @@ class MetricsServerTest {
 
     @Test
     void reportsAHungStoreAsDown() throws Exception {
-        var known = KnownCluster.in(root, "dev");
-        metrics.begin(known.home()).storeProbed(new StoreProbeResult(true, Optional.empty()));
+        var known = ClusterFixture.in(root, "dev");
+        metrics.register(known.state()).storeProbed(new StoreProbeResult(true, Optional.empty()));
         assertThat(scrape()).contains("quorate_repo_up{cluster=\"dev\"} 1.0\n");
 
         now = now.plus(Duration.ofMinutes(4));
@@ -239,8 +240,8 @@ class MetricsServerTest {
 
     @Test
     void suspectSnapshotCountsAsAnAttemptButNotAsASuccess() throws Exception {
-        var known = KnownCluster.in(root, "dev").withBackup();
-        var record = known.home().directory().resolve("records/last-backup.json");
+        var known = ClusterFixture.in(root, "dev").withBackup();
+        var record = known.state().directory().resolve("records/last-backup.json");
         Files.writeString(
                 record,
                 """
@@ -250,7 +251,7 @@ class MetricsServerTest {
                  "store": "file:///store", "level": "structure", "elsewhere": []}
                 """
                         .formatted(Files.readString(record)));
-        metrics.begin(known.home());
+        metrics.register(known.state());
 
         assertThat(scrape())
                 .contains(
@@ -269,13 +270,13 @@ class MetricsServerTest {
 
     @Test
     void omitsUnknownValuesAndRemovedClusters() throws Exception {
-        metrics.begin(KnownCluster.in(root, "dev").home());
+        metrics.register(ClusterFixture.in(root, "dev").state());
 
         assertThat(scrape())
                 .contains("quorate_reconcile_errors_total{cluster=\"dev\"} 0.0")
                 .doesNotContain("quorate_cluster_up", "quorate_backup", "quorate_archive");
 
-        metrics.end("dev");
+        metrics.unregister("dev");
 
         assertThat(scrape()).contains("quorate_daemon_clusters 0.0").doesNotContain("\"dev\"");
     }
@@ -288,13 +289,13 @@ class MetricsServerTest {
         assertThat(standingBy.body()).contains("standing by");
 
         metrics.heartbeat(true);
-        var known = KnownCluster.in(root, "dev");
-        var collector = metrics.begin(known.home());
+        var known = ClusterFixture.in(root, "dev");
+        var collector = metrics.register(known.state());
         var early = Scrape.get(server, "/readyz");
         assertThat(early.statusCode()).isEqualTo(503);
         assertThat(early.body()).contains("not probed yet: dev");
 
-        collector.looked(known.spec(), known.view(0), Duration.ofMillis(3));
+        collector.observed(known.spec(), known.view(0), Duration.ofMillis(3));
         assertThat(Scrape.get(server, "/readyz").statusCode()).isEqualTo(200);
     }
 

@@ -18,7 +18,7 @@ public interface MemberCertificates {
     MemberFiles of(String member);
 
     /// Deletes the certificates of a removed member.
-    void forget(String member) throws IOException;
+    void delete(String member) throws IOException;
 
     /// Returns an implementation backed by the cluster's own CAs.
     static MemberCertificates from(ClusterPki pki) {
@@ -36,8 +36,8 @@ public interface MemberCertificates {
             }
 
             @Override
-            public void forget(String member) throws IOException {
-                pki.forgetMember(member);
+            public void delete(String member) throws IOException {
+                pki.deleteMember(member);
             }
         };
     }

@@ -36,10 +36,10 @@ import java.util.TreeMap;
 /// protection.
 public final class MembershipChanger {
     /// The message prefix of a change that certainly was not applied.
-    public static final String REFUSED = "etcd rejected the change: ";
+    public static final String REJECTED = "etcd rejected the change: ";
 
     /// The message prefix of a change that may or may not have been applied.
-    public static final String ANSWER_LOST = "outcome unknown: ";
+    public static final String OUTCOME_UNKNOWN = "outcome unknown: ";
 
     /// One election timeout. A quorum that commits more slowly is too unreliable for a membership
     /// change, even if monitoring uses a longer timeout.
@@ -56,13 +56,13 @@ public final class MembershipChanger {
 
     /// @throws dev.quorate.OperatorException if etcd's authorization denies the change
     StepOutcome change(
-            String cluster, PlanStep step, ClusterView seen, StepExecutor.Permission permission)
+            String cluster, PlanStep step, ClusterView seen, StepExecutor.LockCheck permission)
             throws IOException, InterruptedException {
         var asked = memberToAsk(step, seen);
         if (asked.isEmpty()) {
             return new Failed("no healthy voter is available");
         }
-        var endpoint = Observer.endpoint(asked.get().host().orElseThrow().host());
+        var endpoint = Observer.endpoint(asked.get().host().orElseThrow().spec());
         try {
             var list = etcd.members(endpoint, true, CONFIRM_DEADLINE);
             var difference = difference(list, seen.membership().orElseThrow());
@@ -87,18 +87,18 @@ public final class MembershipChanger {
     /// list the member.
     Optional<String> unawareOf(MemberId added, ClusterView seen) throws InterruptedException {
         for (var voter : seen.voters()) {
-            var host = voter.host().filter(candidate -> candidate.stranger().isEmpty());
-            if (host.isPresent() && !knows(host.get(), added)) {
+            var host = voter.host().filter(candidate -> candidate.foreignCluster().isEmpty());
+            if (host.isPresent() && !lists(host.get(), added)) {
                 return Optional.of(voter.member().label());
             }
         }
         return Optional.empty();
     }
 
-    private boolean knows(HostView host, MemberId added) throws InterruptedException {
+    private boolean lists(HostView host, MemberId added) throws InterruptedException {
         try {
             return etcd
-                    .members(Observer.endpoint(host.host()), false, CONFIRM_DEADLINE)
+                    .members(Observer.endpoint(host.spec()), false, CONFIRM_DEADLINE)
                     .members()
                     .stream()
                     .anyMatch(member -> member.id().equals(added));
@@ -178,8 +178,8 @@ public final class MembershipChanger {
                             cluster,
                             message,
                             "Earlier steps were completed. No further step was started.");
-            case ChangeOutcome.Refused(var _, var message) -> new Failed(REFUSED + message);
-            case ChangeOutcome.Unknown(var message) -> new Failed(ANSWER_LOST + message);
+            case ChangeOutcome.Refused(var _, var message) -> new Failed(REJECTED + message);
+            case ChangeOutcome.Unknown(var message) -> new Failed(OUTCOME_UNKNOWN + message);
         };
     }
 }

@@ -29,5 +29,5 @@ public interface RestoredData {
     }
 
     /// Deletes the output of [#prepare] for a member, including leftovers of a killed run.
-    void forget(String member, Path near) throws IOException, InterruptedException;
+    void delete(String member, Path near) throws IOException, InterruptedException;
 }

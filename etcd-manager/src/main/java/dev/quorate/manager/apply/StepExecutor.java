@@ -47,7 +47,7 @@ import java.util.Optional;
 ///
 /// @param spec the spec that the step was planned for
 /// @param owner the common fields of the identity records
-/// @param rebuilt the restored data; empty for other operations
+/// @param restoredData the restored data; empty for other operations
 public record StepExecutor(
         ClusterSpec spec,
         IdentityTemplate owner,
@@ -55,7 +55,7 @@ public record StepExecutor(
         Host hosts,
         MemberCertificates certificates,
         EtcdBinaries binaries,
-        Optional<RestoredData> rebuilt,
+        Optional<RestoredData> restoredData,
         InstantSource clock) {
     private static final Logger LOG = LoggerFactory.getLogger(StepExecutor.class);
 
@@ -63,57 +63,59 @@ public record StepExecutor(
     public static final String VERSION = "version";
 
     /// The evidence key for the ID of the previous member, if it was replaced outside Quorate.
-    public static final String INSTEAD_OF = "replaces";
+    public static final String REPLACES = "replaces";
 
     /// The time a member may take to stop, including its leadership transfer.
-    private static final Duration STOP_PATIENCE = Duration.ofSeconds(20);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
 
     private static final Duration INSPECTION_MAX = Duration.ofSeconds(10);
 
     /// Checks the lock immediately before each side effect. This process may have been suspended
     /// long enough to lose the lock since the step was decided.
-    public interface Permission {
+    public interface LockCheck {
         /// @throws dev.quorate.OperatorException if another process has taken over the lock
         void check() throws IOException;
     }
 
     /// @param seen the view that the step was decided on
-    public StepOutcome execute(PlanStep step, ClusterView seen, Permission permission)
+    public StepOutcome execute(PlanStep step, ClusterView seen, LockCheck permission)
             throws IOException, InterruptedException {
         return switch (step) {
-            case PrepareHost permit ->
-                    permit(
-                            permit.host(),
-                            permit.member(),
-                            permit.incarnation(),
-                            permit.id(),
+            case PrepareHost prepareHost ->
+                    prepareHost(
+                            prepareHost.host(),
+                            prepareHost.member(),
+                            prepareHost.incarnation(),
+                            prepareHost.id(),
                             IdentityRecord.State.PERMITTED,
                             permission);
-            case PrepareHostForRestore permit ->
-                    permit(
-                            permit.host(),
-                            permit.member(),
-                            permit.incarnation(),
+            case PrepareHostForRestore prepareHost ->
+                    prepareHost(
+                            prepareHost.host(),
+                            prepareHost.member(),
+                            prepareHost.incarnation(),
                             Optional.empty(),
                             IdentityRecord.State.PLACED,
                             permission);
-            case InstallRestoredData place -> place(place, seen, permission);
+            case InstallRestoredData installData -> installData(installData, seen, permission);
             case StartMember start -> start(start, seen, permission);
-            case RecordMemberId recordId -> latch(recordId, permission);
+            case RecordMemberId recordId -> recordId(recordId, permission);
             case StopMember stop -> stop(stop, seen, permission);
             case QuarantineData quarantine -> {
                 permission.check();
-                var place = hosts.quarantine(host(quarantine.host()), quarantine.reason());
+                var installData = hosts.quarantine(host(quarantine.host()), quarantine.reason());
                 if (!livesElsewhere(quarantine, seen)) {
-                    forget(quarantine.member(), permission);
+                    deleteCertificates(quarantine.member(), permission);
                 }
                 yield new Applied(
-                        place.map(path -> Map.of("quarantine", path.toString())).orElse(Map.of()));
+                        installData
+                                .map(path -> Map.of("quarantine", path.toString()))
+                                .orElse(Map.of()));
             }
             case RemoveMember remove -> {
                 var outcome = membership.change(spec.name(), remove, seen, permission);
                 if (outcome instanceof Applied && leavesNothing(remove, seen)) {
-                    forget(remove.member(), permission);
+                    deleteCertificates(remove.member(), permission);
                 }
                 yield outcome;
             }
@@ -122,12 +124,12 @@ public record StepExecutor(
         };
     }
 
-    private StepOutcome stop(StopMember step, ClusterView seen, Permission permission)
+    private StepOutcome stop(StopMember step, ClusterView seen, LockCheck permission)
             throws IOException, InterruptedException {
         var host = host(step.host());
         var since =
                 seen.hosts().stream()
-                        .filter(at -> at.host().equals(host))
+                        .filter(at -> at.spec().equals(host))
                         .flatMap(at -> at.runningSince().stream())
                         .findFirst();
         // If the disk hangs, the process cannot be identified and is stopped anyway.
@@ -141,7 +143,7 @@ public record StepExecutor(
                             .formatted(step.host()));
         }
         permission.check();
-        hosts.stop(host, STOP_PATIENCE);
+        hosts.stop(host, STOP_TIMEOUT);
         return new Applied(Map.of());
     }
 
@@ -169,7 +171,7 @@ public record StepExecutor(
         var name = removed.member();
         return seen.member(removed.id())
                         .flatMap(MemberView::host)
-                        .filter(HostView::bare)
+                        .filter(HostView::isEmpty)
                         .isPresent()
                 && seen.members().stream()
                         .filter(other -> !other.member().id().equals(removed.id()))
@@ -181,10 +183,10 @@ public record StepExecutor(
 
     /// Deletes a removed member's certificates. A failure does not fail the completed step. Nothing
     /// is deleted if the lock was lost.
-    private void forget(String member, Permission permission) {
+    private void deleteCertificates(String member, LockCheck permission) {
         try {
             permission.check();
-            certificates.forget(member);
+            certificates.delete(member);
         } catch (OperatorException | IOException kept) {
             LOG.atWarn()
                     .addKeyValue("cluster", spec.name())
@@ -199,13 +201,13 @@ public record StepExecutor(
         return List.of(AlternativeName.parse(host.address()), AlternativeName.parse("localhost"));
     }
 
-    private StepOutcome permit(
+    private StepOutcome prepareHost(
             String hostName,
             String member,
             String incarnation,
             Optional<MemberId> id,
             IdentityRecord.State state,
-            Permission permission)
+            LockCheck permission)
             throws IOException {
         var host = host(hostName);
         certificates.issue(
@@ -217,7 +219,8 @@ public record StepExecutor(
         return new Applied(Map.of());
     }
 
-    private StepOutcome place(InstallRestoredData step, ClusterView seen, Permission permission)
+    private StepOutcome installData(
+            InstallRestoredData step, ClusterView seen, LockCheck permission)
             throws IOException, InterruptedException {
         var host = host(step.host());
         var peers =
@@ -229,17 +232,19 @@ public record StepExecutor(
                                         .isPresent())
                         .map(at ->
                                 new PlanStep.Peer(
-                                        at.identity().orElseThrow().member(), at.host().peerUrl()))
+                                        at.identity().orElseThrow().member(), at.spec().peerUrl()))
                         .toList();
         var directory =
-                rebuilt.orElseThrow(() -> new IllegalStateException("no restored data for " + step))
+                restoredData
+                        .orElseThrow(
+                                () -> new IllegalStateException("no restored data for " + step))
                         .prepare(step.member(), peers, step.incarnation(), RestoredData.near(host));
         permission.check();
-        hosts.place(host, directory.resolve("member"));
+        hosts.installData(host, directory.resolve("member"));
         return new Applied(Map.of());
     }
 
-    private StepOutcome start(StartMember step, ClusterView seen, Permission permission)
+    private StepOutcome start(StartMember step, ClusterView seen, LockCheck permission)
             throws IOException, InterruptedException {
         var host = host(step.host());
         var identity = identity(host);
@@ -285,7 +290,7 @@ public record StepExecutor(
         return hosts.inspect(host, INSPECTION_MAX).flatMap(HostFacts::identity);
     }
 
-    private StepOutcome latch(RecordMemberId step, Permission permission)
+    private StepOutcome recordId(RecordMemberId step, LockCheck permission)
             throws IOException, InterruptedException {
         var host = host(step.host());
         var facts = hosts.inspect(host, INSPECTION_MAX);
@@ -314,7 +319,7 @@ public record StepExecutor(
         found.get()
                 .memberId()
                 .filter(before -> !before.equals(step.id()))
-                .ifPresent(before -> evidence.put(INSTEAD_OF, before.toString()));
+                .ifPresent(before -> evidence.put(REPLACES, before.toString()));
         return new Applied(evidence);
     }
 

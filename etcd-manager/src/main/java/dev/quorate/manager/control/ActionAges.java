@@ -40,7 +40,7 @@ final class ActionAges {
 
     /// Records which members have recovered. Their earlier restarts no longer count toward the
     /// limit.
-    void see(ClusterView view) {
+    void observe(ClusterView view) {
         var present = nanos.getAsLong();
         for (var at : view.hosts()) {
             var host = at.name();
@@ -68,22 +68,22 @@ final class ActionAges {
         remediation
                 .restarts()
                 .forEach((host, times) ->
-                        restarts.put(host, dated(times, now, counted, sinceWell(host))));
+                        restarts.put(host, dated(times, now, counted, sinceRecovery(host))));
         var dated =
                 new RemediationState(
-                        remediation.ailments(),
+                        remediation.conditions(),
                         restarts,
                         remediation.stopped(),
                         remediation.voters(),
                         dated(remediation.replacements(), now, counted, OLD.toNanos()),
                         dated(remediation.additions(), now, counted, OLD.toNanos()),
-                        remediation.orders(),
-                        remediation.applied());
+                        remediation.suspensions(),
+                        remediation.appliedMembers());
         doneAt.keySet().retainAll(counted);
         return dated;
     }
 
-    private long sinceWell(String host) {
+    private long sinceRecovery(String host) {
         var well = recoveredAt.get(host);
         return well == null ? OLD.toNanos() : Math.min(OLD.toNanos(), nanos.getAsLong() - well);
     }

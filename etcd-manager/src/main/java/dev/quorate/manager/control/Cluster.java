@@ -57,7 +57,7 @@ public final class Cluster implements AutoCloseable {
     private final ClusterContext context;
 
     /// The cluster's external dependencies, either real or simulated.
-    public record ClusterPorts(Etcd etcd, Host hosts, FanOut sideBySide, Clock clock) {}
+    public record ClusterPorts(Etcd etcd, Host hosts, FanOut fanOut, Clock clock) {}
 
     private Cluster(
             StateDirectory stateDirectory,
@@ -74,7 +74,7 @@ public final class Cluster implements AutoCloseable {
         var known =
                 new SpecCache(
                         state.specFile(),
-                        file -> new SpecReader(stateDirectory.store()).readOwn(file).orThrow());
+                        file -> new SpecReader(stateDirectory.store()).readStored(file).orThrow());
         this.context =
                 new ClusterContext(
                         state,
@@ -91,16 +91,16 @@ public final class Cluster implements AutoCloseable {
                         },
                         etcd,
                         ports.hosts(),
-                        ports.sideBySide(),
+                        ports.fanOut(),
                         MemberCertificates.from(pki),
                         clock);
     }
 
     /// A request to run an operation.
     ///
-    /// @param what the command line, shown to others who find the cluster locked
+    /// @param command the command line, shown to others who find the cluster locked
     /// @param timeout the time after which the operation stops between two steps
-    public record Request(Intent intent, String what, String person, Duration timeout) {}
+    public record Request(Intent intent, String command, String user, Duration timeout) {}
 
     /// Opens a cluster without contacting its members.
     public static Cluster open(
@@ -134,7 +134,7 @@ public final class Cluster implements AutoCloseable {
 
     /// Returns the daemon that currently runs for this state directory, if any.
     public Optional<Holder> daemon() throws IOException {
-        return stateDirectory.watch().holder(Role.LEADER);
+        return stateDirectory.daemonLocks().holder(Role.LEADER);
     }
 
     public String name() {
@@ -171,7 +171,7 @@ public final class Cluster implements AutoCloseable {
     }
 
     /// Returns whether any step has been attempted.
-    public boolean begun() throws IOException {
+    public boolean hasSteps() throws IOException {
         return state.journal().operations().stream()
                 .flatMap(operation -> operation.entries().stream())
                 .anyMatch(entry -> entry.step().isPresent());
@@ -198,10 +198,10 @@ public final class Cluster implements AutoCloseable {
         // Read the indexes first. Progress recorded during the observation would look like a
         // rollback.
         var seen = state.appliedIndexes();
-        return RollbackDetector.marked(
+        return RollbackDetector.markRolledBack(
                 context.observer(spec).observe(spec, owner(), deadline),
                 seen,
-                ConditionTracker.ailments(state));
+                ConditionTracker.conditions(state));
     }
 
     public ClusterContext context() {
@@ -213,7 +213,7 @@ public final class Cluster implements AutoCloseable {
             throws IOException, InterruptedException {
         var now = clock.instant();
         var seen = state.appliedIndexes();
-        var view = context.observer(wanted).observe(wanted, owner(), ProbeTimeout.USUAL);
+        var view = context.observer(wanted).observe(wanted, owner(), ProbeTimeout.NORMAL);
         return PlanPreview.of(wanted, view, history(intent, seen, now), now);
     }
 
@@ -226,7 +226,8 @@ public final class Cluster implements AutoCloseable {
 
     private ClusterHistory history(Intent intent, Map<MemberId, Long> seen, Instant now)
             throws IOException {
-        return context.historyOf(context.past(seen), "preview", intent, now, now, List.of());
+        return context.historyOf(
+                context.historyBuilder(seen), "preview", intent, now, now, List.of());
     }
 
     /// Returns a member's ID and every name that the journal has for it.

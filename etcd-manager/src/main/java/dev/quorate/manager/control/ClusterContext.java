@@ -11,7 +11,7 @@ import dev.quorate.manager.apply.MembershipChanger;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.control.Cluster.Request;
-import dev.quorate.manager.control.OperationRunner.Turn;
+import dev.quorate.manager.control.OperationRunner.RunControl;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.observe.ClusterView;
@@ -44,11 +44,11 @@ import java.util.TreeMap;
 /// Opens and runs operations on one cluster. All external dependencies are interfaces, so the same
 /// code runs against real machines and in the simulation.
 public record ClusterContext(
-        ClusterState records,
+        ClusterState state,
         Subject subject,
         Etcd etcd,
         Host hosts,
-        FanOut sideBySide,
+        FanOut fanOut,
         MemberCertificates certificates,
         Clock clock) {
     /// Provides the current spec and the manager's identity.
@@ -60,11 +60,11 @@ public record ClusterContext(
     }
 
     String name() {
-        return records.name();
+        return state.name();
     }
 
     ClusterRecord record() throws IOException {
-        return records.record();
+        return state.record();
     }
 
     ClusterSpec spec() throws IOException {
@@ -72,7 +72,7 @@ public record ClusterContext(
     }
 
     ExpectedOwner owner() throws IOException {
-        return new ExpectedOwner(subject.managerUid(), records.record().uid());
+        return new ExpectedOwner(subject.managerUid(), state.record().uid());
     }
 
     Observer observer(ClusterSpec spec) {
@@ -80,34 +80,34 @@ public record ClusterContext(
                 etcd,
                 hosts,
                 clock,
-                sideBySide,
+                fanOut,
                 (host, member) -> MemberFlags.running(spec, host, member, certificates));
     }
 
     /// @param indexes the highest applied index observed for each member; the caller may update it
-    HistoryBuilder past(Map<MemberId, Long> indexes) throws IOException {
+    HistoryBuilder historyBuilder(Map<MemberId, Long> indexes) throws IOException {
         return new HistoryBuilder(
-                JournalSummary.of(records.journal().operations()),
+                JournalSummary.of(state.journal().operations()),
                 indexes,
-                records.record().incarnation());
+                state.record().incarnation());
     }
 
     /// Builds the history for a command. Pauses and maintenance windows apply only to the daemon.
     ClusterHistory historyOf(
-            HistoryBuilder past,
+            HistoryBuilder historyBuilder,
             String id,
             Intent intent,
             Instant openedAt,
             Instant begun,
             List<JournalEntry> written)
             throws IOException {
-        return past.with(
+        return historyBuilder.with(
                 id,
                 intent,
                 openedAt,
                 begun,
                 written,
-                ConditionTracker.ailments(records),
+                ConditionTracker.conditions(state),
                 Suspensions.NONE);
     }
 
@@ -125,8 +125,8 @@ public record ClusterContext(
             throws IOException, InterruptedException {
         var spec = spec();
         // Indexes observed during the operation are also used to detect rollbacks.
-        var indexes = new TreeMap<>(records.appliedIndexes());
-        var past = past(indexes);
+        var indexes = new TreeMap<>(state.appliedIndexes());
+        var historyBuilder = historyBuilder(indexes);
         var owner = owner();
         var observer = observer(spec);
         var probeTimeout = new ProbeTimeout(request.intent());
@@ -134,15 +134,15 @@ public record ClusterContext(
         var begun = steady.instant();
         var opened = open(request, spec, lock);
         try {
-            return conductor(
+            return runner(
                             spec,
                             () -> {
                                 var view = observer.observe(spec, owner, probeTimeout.deadline());
-                                probeTimeout.saw(view);
-                                remember(indexes, view);
+                                probeTimeout.observe(view);
+                                mergeAppliedIndexes(indexes, view);
                                 return view;
                             },
-                            Turn.of(lock),
+                            RunControl.of(lock),
                             binaries,
                             restoredData,
                             steady,
@@ -151,7 +151,7 @@ public record ClusterContext(
                             opened.writer(),
                             (written, _) ->
                                     historyOf(
-                                            past,
+                                            historyBuilder,
                                             opened.writer().id(),
                                             request.intent(),
                                             opened.at(),
@@ -159,7 +159,7 @@ public record ClusterContext(
                                             written),
                             begun.plus(request.timeout()));
         } finally {
-            ConditionTracker.write(records, indexes);
+            ConditionTracker.write(state, indexes);
         }
     }
 
@@ -174,43 +174,43 @@ public record ClusterContext(
         // An operation opened after losing the lock would later be resumed and override newer
         // requests.
         lock.check();
-        var journal = records.journal();
+        var journal = state.journal();
         var unfinished = journal.open();
-        var members = Optional.of(spec.members()).filter(_ -> request.intent().sizes());
+        var members = Optional.of(spec.members()).filter(_ -> request.intent().setsVoterCount());
         var resumed =
                 unfinished
                         .filter(operation -> operation.intent().equals(request.intent()))
                         .filter(operation ->
-                                founds(operation.intent())
+                                bootstraps(operation.intent())
                                         || operation.members().isEmpty()
                                         || operation.members().equals(members));
         supersede(journal, unfinished.filter(operation -> resumed.isEmpty()), request, lock);
         var openedAt = resumed.map(Operation::openedAt).orElse(clock.instant());
         return new Opened(
                 resumed.isPresent()
-                        ? journal.resume(resumed.get(), lock.epoch(), request.person())
+                        ? journal.resume(resumed.get(), lock.epoch(), request.user())
                         : journal.begin(
                                 journal.nextId(request.intent(), openedAt),
                                 request.intent(),
                                 members,
-                                request.person(),
-                                request.what(),
+                                request.user(),
+                                request.command(),
                                 lock.epoch(),
                                 openedAt),
                 openedAt);
     }
 
     /// @param steady the clock for timeouts; certificates use the wall clock
-    OperationRunner conductor(
+    OperationRunner runner(
             ClusterSpec spec,
             OperationRunner.ViewSupplier views,
-            Turn turn,
+            RunControl turn,
             EtcdBinaries binaries,
             Optional<RestoredData> restoredData,
             Clock steady,
             OperationListener listener)
             throws IOException {
-        var record = records.record();
+        var record = state.record();
         return new OperationRunner(
                 spec,
                 views,
@@ -229,16 +229,16 @@ public record ClusterContext(
     }
 
     /// Returns whether the intent bootstraps a cluster, and so names its members itself.
-    private static boolean founds(Intent intent) {
+    private static boolean bootstraps(Intent intent) {
         return intent instanceof Intent.Create || intent instanceof Intent.Restore;
     }
 
     /// Returns whether the intent cancels an interrupted destroy. That is not allowed if the
     /// cluster never finished its bootstrap or restore verification.
-    private boolean takesBack(Intent intent) throws IOException {
+    private boolean cancelsDestroy(Intent intent) throws IOException {
         return switch (intent) {
             case Intent.Start _, Intent.Reconcile _, Intent.Repair _ ->
-                    records.record().state() != State.BOOTSTRAPPING;
+                    state.record().state() != State.BOOTSTRAPPING;
             case Intent.Create _,
                     Intent.Restore _,
                     Intent.Replace _,
@@ -255,14 +255,14 @@ public record ClusterContext(
     /// Checks that no interrupted operation blocks the request. Call it before writing anything.
     ///
     /// @throws OperatorException if another operation must be completed first
-    public void requireFree(Intent asked) throws IOException {
+    public void requireNoBlockingOperation(Intent asked) throws IOException {
         var unfinished =
-                records.journal().open().filter(operation -> !operation.intent().equals(asked));
+                state.journal().open().filter(operation -> !operation.intent().equals(asked));
         if (unfinished.isPresent()) {
             var intent = unfinished.get().intent();
             if (intent instanceof Intent.Destroy
-                    ? !takesBack(asked)
-                    : founds(intent) && !(asked instanceof Intent.Destroy)) {
+                    ? !cancelsDestroy(asked)
+                    : bootstraps(intent) && !(asked instanceof Intent.Destroy)) {
                 throw unfinished(unfinished.get());
             }
         }
@@ -276,9 +276,9 @@ public record ClusterContext(
         if (unfinished.isEmpty()) {
             return;
         }
-        requireFree(request.intent());
-        journal.resume(unfinished.get(), lock.epoch(), request.person())
-                .close("superseded by: " + request.what(), clock.instant());
+        requireNoBlockingOperation(request.intent());
+        journal.resume(unfinished.get(), lock.epoch(), request.user())
+                .close("superseded by: " + request.command(), clock.instant());
     }
 
     private OperatorException unfinished(Operation operation) throws IOException {
@@ -304,14 +304,15 @@ public record ClusterContext(
                 "cluster %s is not fully %s: operation %s, started at %s, was interrupted"
                         .formatted(name(), verb, operation.id(), Text.time(operation.openedAt())),
                 "Nothing was changed.",
-                operation.intent() instanceof Intent.Destroy && takesBack(new Intent.Reconcile())
+                operation.intent() instanceof Intent.Destroy
+                                && cancelsDestroy(new Intent.Reconcile())
                         ? "quorate cluster destroy %1$s  # to finish destroying it\nquorate cluster apply -c %1$s  # to keep the cluster"
                                 .formatted(name())
                         : "run the interrupted command again\nquorate cluster destroy %s  # to give up instead"
                                 .formatted(name()));
     }
 
-    static void remember(Map<MemberId, Long> indexes, ClusterView view) {
+    static void mergeAppliedIndexes(Map<MemberId, Long> indexes, ClusterView view) {
         for (MemberView member : view.members()) {
             member.answered()
                     .ifPresent(status ->

@@ -4,9 +4,9 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.control.Cluster.Request;
-import dev.quorate.manager.control.OperationRunner.Ended;
-import dev.quorate.manager.control.OperationRunner.Recall;
-import dev.quorate.manager.control.OperationRunner.Turn;
+import dev.quorate.manager.control.OperationRunner.HistorySupplier;
+import dev.quorate.manager.control.OperationRunner.Outcome;
+import dev.quorate.manager.control.OperationRunner.RunControl;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.Observer;
@@ -41,12 +41,12 @@ import java.util.function.LongSupplier;
 /// lock and runs an operation like any command. It holds no lock between rounds.
 public final class ClusterReconciler implements AutoCloseable {
     /// The user name recorded for the daemon's operations.
-    public static final String PERSON = "daemon";
+    public static final String USER = "daemon";
 
     private static final Duration NEVER = Duration.ofDays(3_650);
 
     private final ClusterContext cluster;
-    private final Watch watch;
+    private final Supervisor watch;
     private final Binaries binaries;
     private final InstantSource clock;
     private final LongSupplier nanos;
@@ -59,7 +59,7 @@ public final class ClusterReconciler implements AutoCloseable {
     private String journalStamp = "";
     private List<Operation> operations = List.of();
     private JournalSummary journal = JournalSummary.of(List.of());
-    private @Nullable Sight cachedObserver;
+    private @Nullable CachedObserver cachedObserver;
     private @Nullable Long degradedSince;
     private @Nullable Long withoutQuorumSince;
 
@@ -67,10 +67,10 @@ public final class ClusterReconciler implements AutoCloseable {
     /// still flush data, and a changed message would be logged as a new event.
     private String recoveryPoint = "";
 
-    private record Sight(ClusterSpec spec, Observer observer) {}
+    private record CachedObserver(ClusterSpec spec, Observer observer) {}
 
     /// The daemon that runs this reconciler.
-    public interface Watch {
+    public interface Supervisor {
         /// @throws OperatorException if another daemon has taken over
         void check() throws IOException;
 
@@ -81,7 +81,7 @@ public final class ClusterReconciler implements AutoCloseable {
         int clusters();
 
         /// Describes what a restore would recover, or returns an empty string if that is unknown.
-        default String kept() throws IOException {
+        default String recoveryPoint() throws IOException {
             return "";
         }
 
@@ -97,7 +97,7 @@ public final class ClusterReconciler implements AutoCloseable {
 
     private ClusterReconciler(
             ClusterContext cluster,
-            Watch watch,
+            Supervisor watch,
             Binaries binaries,
             InstantSource clock,
             LongSupplier nanos,
@@ -112,20 +112,20 @@ public final class ClusterReconciler implements AutoCloseable {
         this.events = events;
         this.ages = new ActionAges(nanos);
         this.backoff = new FailureBackoff(nanos);
-        this.interrupted = new InterruptedOperations(cluster.records(), clock, nanos);
+        this.interrupted = new InterruptedOperations(cluster.state(), clock, nanos);
     }
 
     /// @param context its connections are closed with the reconciler
-    public static ClusterReconciler over(ClusterContext context, Watch watch, Binaries binaries)
-            throws IOException {
+    public static ClusterReconciler create(
+            ClusterContext context, Supervisor watch, Binaries binaries) throws IOException {
         return new ClusterReconciler(
                 context,
                 watch,
                 binaries,
                 context.clock(),
                 context.clock()::nanos,
-                ConditionTracker.of(context.records(), context.clock()::nanos),
-                EventRecorder.of(context.records(), watch.listener()));
+                ConditionTracker.of(context.state(), context.clock()::nanos),
+                EventRecorder.of(context.state(), watch.listener()));
     }
 
     /// Observes the cluster once and acts on the result.
@@ -135,7 +135,7 @@ public final class ClusterReconciler implements AutoCloseable {
         watch.check();
         var state = cluster.record().state();
         if (state != State.ACTIVE) {
-            events.standing(List.of(), clock.instant());
+            events.outstanding(List.of(), clock.instant());
             events.waiting(
                     switch (state) {
                         case BOOTSTRAPPING -> "the cluster has not finished bootstrapping";
@@ -149,8 +149,8 @@ public final class ClusterReconciler implements AutoCloseable {
         }
         readJournal();
         var written = cluster.spec();
-        var spec = onItsEtcd(written);
-        var view = look(spec);
+        var spec = withRunningVersion(written);
+        var view = observe(spec);
         readJournal();
         var result = decide(written, spec, view);
         var decision = result.next();
@@ -159,22 +159,24 @@ public final class ClusterReconciler implements AutoCloseable {
         var resumed =
                 interrupted.next(
                         operations,
-                        left -> decision instanceof Proceed && standing(left.id()).isPresent());
+                        left ->
+                                decision instanceof Proceed
+                                        && activeBackoff(left.id()).isPresent());
         // Keep the previous reports during an active wait, because they depend on its outcome.
         if (!(decision instanceof Wait wait) || wait.idle()) {
-            result.standing().ifPresent(all -> events.standing(all, clock.instant()));
+            result.outstanding().ifPresent(all -> events.outstanding(all, clock.instant()));
         }
         if (resumed.isEmpty() && !(decision instanceof Proceed)) {
-            backoff.over();
-            note(decision);
+            backoff.reset();
+            record(decision);
             return pollInterval.untilNext(healthy, watch.clusters());
         }
-        if (interrupted.left().isPresent()) {
-            return outdated(spec) ? Duration.ZERO : leave(interrupted.left().get());
+        if (interrupted.pending().isPresent()) {
+            return outdated(spec) ? Duration.ZERO : waitBeforeResuming(interrupted.pending().get());
         }
-        var standing = aim(decision, resumed).flatMap(this::standing);
-        if (standing.isPresent()) {
-            say(standing.get());
+        var activeBackoff = backoffKey(decision, resumed).flatMap(this::activeBackoff);
+        if (activeBackoff.isPresent()) {
+            report(activeBackoff.get());
             return pollInterval.untilNext(false, watch.clusters());
         }
         return act(spec, decision, resumed);
@@ -185,7 +187,7 @@ public final class ClusterReconciler implements AutoCloseable {
     }
 
     /// Returns the [FailureBackoff] key of the next attempt.
-    private static Optional<String> aim(Decision decision, Optional<Operation> resumed) {
+    private static Optional<String> backoffKey(Decision decision, Optional<Operation> resumed) {
         var adopted = resumed.filter(operation -> !InterruptedOperations.own(operation));
         return adopted.isPresent()
                 ? adopted.map(Operation::id)
@@ -194,24 +196,24 @@ public final class ClusterReconciler implements AutoCloseable {
                         : Optional.empty();
     }
 
-    private Optional<OperatorException> standing(String aim) {
-        return backoff.standing(aim, tracker.ailments());
+    private Optional<OperatorException> activeBackoff(String backoffKey) {
+        return backoff.activeError(backoffKey, tracker.conditions());
     }
 
     /// Records an error that aborted a round.
-    public void say(OperatorException problem) throws IOException {
+    public void report(OperatorException problem) throws IOException {
         events.refused(problem.code().name(), problem.problem(), problem.remedy(), clock.instant());
     }
 
-    private ClusterView look(ClusterSpec spec) throws IOException, InterruptedException {
-        tracker.recall();
+    private ClusterView observe(ClusterSpec spec) throws IOException, InterruptedException {
+        tracker.load();
         var begun = nanos.getAsLong();
         var view = observer(spec).observe(spec, cluster.owner(), pollInterval.deadline());
         var took = Duration.ofNanos(nanos.getAsLong() - begun);
         pollInterval = pollInterval.after(view, took);
-        watch.listener().looked(spec, view, took);
-        tracker.see(view);
-        ages.see(view);
+        watch.listener().observed(spec, view, took);
+        tracker.observe(view);
+        ages.observe(view);
         var quorum =
                 view.quorum().held()
                         && view.membership().filter(list -> list.confirmed()).isPresent();
@@ -226,14 +228,14 @@ public final class ClusterReconciler implements AutoCloseable {
     private Observer observer(ClusterSpec spec) {
         var known = cachedObserver;
         if (known == null || !known.spec().equals(spec)) {
-            known = new Sight(spec, cluster.observer(spec));
+            known = new CachedObserver(spec, cluster.observer(spec));
             cachedObserver = known;
         }
         return known.observer();
     }
 
     private void readJournal() throws IOException {
-        var pages = cluster.records().journal();
+        var pages = cluster.state().journal();
         var stamp = pages.stamp();
         if (!stamp.equals(journalStamp)) {
             operations = pages.operations();
@@ -246,7 +248,7 @@ public final class ClusterReconciler implements AutoCloseable {
     /// Returns the spec with the version that the members were last started with. Editing the file
     /// must not change the version: an older etcd cannot start from their data, and a newer one
     /// would change it irreversibly.
-    private ClusterSpec onItsEtcd(ClusterSpec written) {
+    private ClusterSpec withRunningVersion(ClusterSpec written) {
         return journal.started().map(written::withVersion).orElse(written);
     }
 
@@ -260,7 +262,7 @@ public final class ClusterReconciler implements AutoCloseable {
         }
         var other = decide(written, view);
         var acts = result.next() instanceof Proceed || other.next() instanceof Proceed;
-        return new PlanResult(acts ? result.next() : other.next(), other.standing());
+        return new PlanResult(acts ? result.next() : other.next(), other.outstanding());
     }
 
     private PlanResult decide(ClusterSpec spec, ClusterView view) throws IOException {
@@ -268,12 +270,12 @@ public final class ClusterReconciler implements AutoCloseable {
         // An election gets its full timeout, even if the cluster has been degraded for days.
         var since = withoutQuorumSince == null ? degradedSince : withoutQuorumSince;
         var begun = since == null ? now : now.minus(Duration.ofNanos(nanos.getAsLong() - since));
-        var history = recallOf("", new Intent.Repair(), begun, begun).with(List.of(), now);
-        return new Planner().advise(spec, view, history, now);
+        var history = historySupplier("", new Intent.Repair(), begun, begun).with(List.of(), now);
+        return new Planner().plan(spec, view, history, now);
     }
 
-    private Recall recallOf(String id, Intent intent, Instant openedAt, Instant begun)
-            throws IOException {
+    private HistorySupplier historySupplier(
+            String id, Intent intent, Instant openedAt, Instant begun) throws IOException {
         var past = new HistoryBuilder(journal, tracker.indexes(), cluster.record().incarnation());
         return (written, now) -> {
             var history =
@@ -283,9 +285,9 @@ public final class ClusterReconciler implements AutoCloseable {
                             openedAt,
                             begun,
                             written,
-                            tracker.ailments(),
-                            cluster.records().orders());
-            return history.with(ages.dated(history.vigil(), now)).unattended();
+                            tracker.conditions(),
+                            cluster.state().suspensions());
+            return history.with(ages.dated(history.remediation(), now)).unattended();
         };
     }
 
@@ -294,22 +296,22 @@ public final class ClusterReconciler implements AutoCloseable {
         var etcdBinaries = binaries.of(spec.version());
         var holder = interrupted.holder();
         if (holder.isPresent()) {
-            return giveWay(holder.get());
+            return waitForLock(holder.get());
         }
         try (var lock = take(resumed)) {
             if (outdated(spec)) {
                 return Duration.ZERO;
             }
             var request = request(decision, resumed);
-            if (!backoff.happened()) {
-                events.acting(request.what(), clock.instant());
+            if (!backoff.hasFailed()) {
+                events.acting(request.command(), clock.instant());
             }
             var wanted = resumed.flatMap(Operation::members).map(spec::withMembers).orElse(spec);
             var ended = run(spec, wanted, request, lock, etcdBinaries);
-            interrupted.taken();
+            interrupted.resumed();
             // Do not report the cluster as healthy yet. The next round may find other problems.
             if (ended.end().filter(end -> !(end instanceof Converged)).isPresent()) {
-                note(ended.end().get());
+                record(ended.end().get());
             }
             return Duration.ZERO;
         } catch (OperatorException busy) {
@@ -324,32 +326,32 @@ public final class ClusterReconciler implements AutoCloseable {
 
     /// Returns whether the spec or the journal has changed since the decision.
     private boolean outdated(ClusterSpec decidedFor) throws IOException {
-        return !onItsEtcd(cluster.spec()).equals(decidedFor)
-                || !cluster.records().journal().stamp().equals(journalStamp);
+        return !withRunningVersion(cluster.spec()).equals(decidedFor)
+                || !cluster.state().journal().stamp().equals(journalStamp);
     }
 
     private HeldLock take(Optional<Operation> resumed) throws IOException {
-        return cluster.records()
+        return cluster.state()
                 .locks()
                 .takeYielding(
                         Role.OPERATION,
                         resumed.map(Operation::command).orElse("automatic repair"),
-                        PERSON);
+                        USER);
     }
 
-    private Duration giveWay(Holder holder) throws IOException {
+    private Duration waitForLock(Holder holder) throws IOException {
         events.waiting(
                 "waiting for the cluster lock, held by %2$s (%1$s)"
-                        .formatted(holder.what(), holder.person()),
+                        .formatted(holder.command(), holder.user()),
                 clock.instant(),
                 Optional.empty());
         return pollInterval.untilNext(false, watch.clusters());
     }
 
-    private Duration leave(Operation operation) throws IOException {
+    private Duration waitBeforeResuming(Operation operation) throws IOException {
         events.waiting(
                 "resuming an interrupted operation in a few seconds: %s (started by %s)"
-                        .formatted(operation.command(), operation.person()),
+                        .formatted(operation.command(), operation.user()),
                 clock.instant(),
                 Optional.empty());
         return pollInterval.untilNext(false, watch.clusters());
@@ -358,17 +360,17 @@ public final class ClusterReconciler implements AutoCloseable {
     private static Request request(Decision decision, Optional<Operation> resumed) {
         if (resumed.isPresent() && !InterruptedOperations.own(resumed.get())) {
             return new Request(
-                    resumed.get().intent(), "resume: " + resumed.get().command(), PERSON, NEVER);
+                    resumed.get().intent(), "resume: " + resumed.get().command(), USER, NEVER);
         }
         var why =
                 decision instanceof Proceed proceed
                         ? "%s: %s".formatted(proceed.step().summary(), proceed.reason())
                         : "resume the interrupted repair";
-        return new Request(new Intent.Repair(), "repair: " + why, PERSON, NEVER);
+        return new Request(new Intent.Repair(), "repair: " + why, USER, NEVER);
     }
 
     /// @param wanted the spec with the requested number of voters
-    private Ended run(
+    private Outcome run(
             ClusterSpec spec,
             ClusterSpec wanted,
             Request request,
@@ -379,10 +381,10 @@ public final class ClusterReconciler implements AutoCloseable {
         readJournal();
         var steady = cluster.clock().steady();
         var runner =
-                cluster.conductor(
+                cluster.runner(
                         wanted,
-                        () -> look(spec),
-                        turn(lock, request.intent(), steady),
+                        () -> observe(spec),
+                        runControl(lock, request.intent(), steady),
                         etcdBinaries,
                         Optional.empty(),
                         steady,
@@ -391,22 +393,22 @@ public final class ClusterReconciler implements AutoCloseable {
             var ended =
                     runner.run(
                             opened.writer(),
-                            recallOf(
+                            historySupplier(
                                     opened.writer().id(),
                                     request.intent(),
                                     opened.at(),
                                     steady.instant()),
                             steady.instant().plus(request.timeout()));
-            backoff.over();
+            backoff.reset();
             return ended;
         } catch (OperatorException problem) {
-            backoff.met(opened.writer(), problem, tracker.ailments());
+            backoff.recordFailure(opened.writer(), problem, tracker.conditions());
             throw problem;
         }
     }
 
-    private Turn turn(HeldLock lock, Intent intent, Clock steady) {
-        return new Turn() {
+    private RunControl runControl(HeldLock lock, Intent intent, Clock steady) {
+        return new RunControl() {
             @Override
             public void check() throws IOException {
                 watch.check();
@@ -414,14 +416,14 @@ public final class ClusterReconciler implements AutoCloseable {
             }
 
             @Override
-            public boolean over() throws IOException {
+            public boolean shouldYield() throws IOException {
                 check();
                 // Maintenance windows use the wall clock, so after a jump the next round must
                 // reevaluate them.
                 return watch.stopping()
                         || Clock.wasSet(steady.instant(), clock.instant())
-                        || cluster.records().locks().claimant(Role.OPERATION).isPresent()
-                        || (!(intent instanceof Intent.Repair) && interrupted.heldBack());
+                        || cluster.state().locks().claimant(Role.OPERATION).isPresent()
+                        || (!(intent instanceof Intent.Repair) && interrupted.suspended());
             }
 
             @Override
@@ -431,15 +433,15 @@ public final class ClusterReconciler implements AutoCloseable {
 
             @Override
             public int failuresMax() {
-                return backoff.happened() ? 1 : OperationRunner.FAILURES_MAX;
+                return backoff.hasFailed() ? 1 : OperationRunner.FAILURES_MAX;
             }
         };
     }
 
-    private void note(Decision decision) throws IOException {
+    private void record(Decision decision) throws IOException {
         var now = clock.instant();
         var lost = decision instanceof Refuse refuse && refuse.code() == ErrorCode.QUORUM_LOST;
-        recoveryPoint = !lost ? "" : recoveryPoint.isEmpty() ? kept() : recoveryPoint;
+        recoveryPoint = !lost ? "" : recoveryPoint.isEmpty() ? recoveryPoint() : recoveryPoint;
         switch (decision) {
             case Converged(var reason) -> events.healthy(reason, now);
             case Wait(var reason, var deadline, var idle) when idle ->
@@ -453,9 +455,9 @@ public final class ClusterReconciler implements AutoCloseable {
 
     /// Describes the recovery point. Errors are ignored, so that the loss of quorum is always
     /// reported.
-    private String kept() {
+    private String recoveryPoint() {
         try {
-            var text = watch.kept();
+            var text = watch.recoveryPoint();
             return text.isEmpty() ? "" : "; " + text;
         } catch (OperatorException | IOException unreadable) {
             return "";

@@ -74,14 +74,14 @@ public final class ClusterRegistry {
     ///
     /// @param known closed if a different cluster is returned
     public Cluster withBackups(Cluster known) throws IOException {
-        if (!neverServed(known.state())) {
+        if (!isUnverifiedRestore(known.state())) {
             return known;
         }
         var before = Optional.<FileClusterState>empty();
         var latest = Instant.MIN;
         for (var retired : stateDirectory.retired(known.name())) {
             var created = retired.record().createdAt();
-            if (created.isAfter(latest) && !neverServed(retired)) {
+            if (created.isAfter(latest) && !isUnverifiedRestore(retired)) {
                 before = Optional.of(retired);
                 latest = created;
             }
@@ -95,14 +95,14 @@ public final class ClusterRegistry {
 
     /// Returns whether the cluster is a restore of a predecessor with the same name that never
     /// passed verification. A cluster recovered from an escrow has no journal.
-    private static boolean neverServed(FileClusterState cluster) throws IOException {
+    private static boolean isUnverifiedRestore(FileClusterState cluster) throws IOException {
         var record = cluster.record();
         return record.origin().startsWith(cluster.name() + "/")
                 && (record.state() == State.BOOTSTRAPPING
-                        || cluster.givenUp()
+                        || cluster.restoreAbandoned()
                         || (record.state() != State.ACTIVE
                                 && cluster.journal().operations().stream()
-                                        .noneMatch(Operation::fulfilled)));
+                                        .noneMatch(Operation::succeeded)));
     }
 
     /// Returns the specs of all clusters that are not destroyed, including drills. They show which
@@ -110,16 +110,16 @@ public final class ClusterRegistry {
     ///
     /// @throws OperatorException if a spec is unreadable, because nothing else shows the ports of
     ///   stopped members
-    public List<ClusterSpec> specifications() throws IOException {
+    public List<ClusterSpec> specs() throws IOException {
         var specs = new ArrayList<ClusterSpec>();
         for (var name : stateDirectory.clusters()) {
             try {
-                specification(name).ifPresent(specs::add);
+                spec(name).ifPresent(specs::add);
             } catch (OperatorException unreadable) {
                 throw portsUnknown(name, unreadable);
             }
         }
-        specs.addAll(drilling());
+        specs.addAll(drillSpecs());
         return specs;
     }
 
@@ -134,21 +134,21 @@ public final class ClusterRegistry {
                 unreadable);
     }
 
-    /// Like [#specifications], but skips unreadable specs. This is safe for short-lived members,
-    /// because a cluster with an unreadable spec cannot start its own.
-    public List<ClusterSpec> readableSpecifications() throws IOException {
+    /// Like [#specs], but skips unreadable specs. This is safe for short-lived members, because a
+    /// cluster with an unreadable spec cannot start its own.
+    public List<ClusterSpec> readableSpecs() throws IOException {
         return Stream.concat(
                         stateDirectory.clusters().stream()
                                 .flatMap(name -> ifReadable(name).stream()),
-                        drilling().stream())
+                        drillSpecs().stream())
                 .toList();
     }
 
-    private List<ClusterSpec> drilling() throws IOException {
+    private List<ClusterSpec> drillSpecs() throws IOException {
         var specs = new ArrayList<ClusterSpec>();
-        for (var drill : stateDirectory.drilling()) {
+        for (var drill : stateDirectory.drillDirectories()) {
             try {
-                specs.addAll(new ClusterRegistry(drill, clock, ids).readableSpecifications());
+                specs.addAll(new ClusterRegistry(drill, clock, ids).readableSpecs());
             } catch (IOException | UncheckedIOException | NoSuchElementException over) {
                 LOG.debug("a drill finished while its spec was being read", over);
             }
@@ -156,13 +156,13 @@ public final class ClusterRegistry {
         return specs;
     }
 
-    private Optional<ClusterSpec> specification(String name) throws IOException {
+    private Optional<ClusterSpec> spec(String name) throws IOException {
         var cluster = stateDirectory.cluster(name).orElseThrow();
         return cluster.record().state() == State.DESTROYED
                 ? Optional.empty()
                 : Optional.of(
                         new SpecReader(stateDirectory.store())
-                                .readOwn(cluster.specFile())
+                                .readStored(cluster.specFile())
                                 .orThrow());
     }
 
@@ -171,7 +171,7 @@ public final class ClusterRegistry {
     /// @throws OperatorException [Failure#BUSY] if another cluster has taken a new host's port
     ///   since it was chosen
     public void change(Cluster cluster, ClusterSpec wanted) throws IOException {
-        try (var _ = stateDirectory.choosingPorts()) {
+        try (var _ = stateDirectory.lockPorts()) {
             var known = cluster.spec().hosts();
             var added = wanted.hosts().stream().filter(host -> !known.contains(host)).toList();
             if (!added.isEmpty()) {
@@ -207,7 +207,7 @@ public final class ClusterRegistry {
     /// Returns empty for an unreadable spec, which must not block changes to other clusters.
     private Optional<ClusterSpec> ifReadable(String cluster) {
         try {
-            return specification(cluster);
+            return spec(cluster);
         } catch (OperatorException | IOException unreadable) {
             LOG.atWarn()
                     .addKeyValue("cluster", cluster)
@@ -228,22 +228,22 @@ public final class ClusterRegistry {
     ///   would not trust
     public Cluster prepare(ClusterSpec asked, String origin, Optional<Path> caDirectory)
             throws IOException {
-        var spec = withPlaceForBackups(asked);
+        var spec = withUnusedStore(asked);
         try (var _ = stateDirectory.lock()) {
             var known = stateDirectory.cluster(spec.name());
             if (known.isPresent()) {
                 var state = known.get().record().state();
                 if (state == State.BOOTSTRAPPING) {
                     if (caDirectory.isPresent()) {
-                        take(caDirectory.get(), known.get(), spec);
+                        importCas(caDirectory.get(), known.get(), spec);
                     }
                     var bootstrapping = Cluster.open(stateDirectory, known.get(), clock);
-                    if (!bootstrapping.begun()) {
+                    if (!bootstrapping.hasSteps()) {
                         bootstrapping.write(spec);
                     }
                     return bootstrapping;
                 }
-                requireNoneAlive(spec.name());
+                requireNameUnused(spec.name());
                 if (caDirectory.isPresent()) {
                     ClusterPki.requireUsable(caDirectory.get(), clock.instant());
                 }
@@ -270,7 +270,7 @@ public final class ClusterRegistry {
     }
 
     /// @throws OperatorException if a cluster with this name is active or being destroyed
-    public void requireNoneAlive(String name) throws IOException {
+    public void requireNameUnused(String name) throws IOException {
         var known = stateDirectory.cluster(name);
         if (known.isPresent()) {
             var state = known.get().record().state();
@@ -282,7 +282,7 @@ public final class ClusterRegistry {
 
     /// Chooses another backup directory if an earlier cluster with the same name has backups in the
     /// default one. Backups of different clusters are never mixed.
-    private ClusterSpec withPlaceForBackups(ClusterSpec spec) {
+    private ClusterSpec withUnusedStore(ClusterSpec spec) {
         var place = stateDirectory.storeFor(spec.name());
         return spec.backup().store().isPresent() || place.equals(stateDirectory.store())
                 ? spec
@@ -292,13 +292,13 @@ public final class ClusterRegistry {
     /// Keeps an automatically chosen backup directory if the new spec does not name a store.
     ///
     /// @param known the current spec
-    public ClusterSpec keepingItsPlace(ClusterSpec read, ClusterSpec known) {
+    public ClusterSpec keepingAssignedStore(ClusterSpec read, ClusterSpec known) {
         var given =
                 known.backup()
                         .store()
                         .filter(store ->
                                 store instanceof StoreAddress.Directory(var place)
-                                        && stateDirectory.isStoreOfOne(place));
+                                        && stateDirectory.isAssignedStore(place));
         return read.backup().store().isEmpty() && given.isPresent()
                 ? read.withStore(given.get())
                 : read;
@@ -310,7 +310,7 @@ public final class ClusterRegistry {
         DurableFiles.replace(
                 cluster.specFile(), SpecWriter.yaml(spec).getBytes(StandardCharsets.UTF_8));
         if (caDirectory.isPresent()) {
-            take(caDirectory.get(), cluster, spec);
+            importCas(caDirectory.get(), cluster, spec);
         } else {
             ClusterPki.create(
                     cluster.pki(),
@@ -330,7 +330,7 @@ public final class ClusterRegistry {
         return cluster;
     }
 
-    private void take(Path caDirectory, FileClusterState cluster, ClusterSpec spec)
+    private void importCas(Path caDirectory, FileClusterState cluster, ClusterSpec spec)
             throws IOException {
         ClusterPki.createFrom(
                 caDirectory,

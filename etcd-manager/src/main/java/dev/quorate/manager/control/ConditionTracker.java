@@ -48,14 +48,14 @@ final class ConditionTracker {
 
     /// @param nanos a monotonic clock
     static ConditionTracker of(ClusterState state, LongSupplier nanos) throws IOException {
-        return new ConditionTracker(state, nanos, ailments(state));
+        return new ConditionTracker(state, nanos, conditions(state));
     }
 
     /// Reads the stored conditions. If they are unreadable, all grace periods restart, which is
     /// safe.
-    static Map<MemberId, MemberCondition> ailments(ClusterState state) throws IOException {
+    static Map<MemberId, MemberCondition> conditions(ClusterState state) throws IOException {
         try {
-            return state.ailments();
+            return state.conditions();
         } catch (OperatorException damaged) {
             LOG.atWarn()
                     .addKeyValue("cluster", state.name())
@@ -65,25 +65,25 @@ final class ConditionTracker {
         }
     }
 
-    Map<MemberId, MemberCondition> ailments() {
+    Map<MemberId, MemberCondition> conditions() {
         return conditions;
     }
 
-    /// @param view an observation started after [#recall]
-    void see(ClusterView view) throws IOException {
+    /// @param view an observation started after [#load]
+    void observe(ClusterView view) throws IOException {
         var now = nanos.getAsLong();
         conditions =
-                MemberCondition.after(
+                MemberCondition.update(
                         conditions,
-                        RollbackDetector.marked(view, indexes, conditions),
+                        RollbackDetector.markRolledBack(view, indexes, conditions),
                         indexes,
                         Duration.ofNanos(now - lastObservation));
         lastObservation = now;
         if (worthWriting()) {
-            state.writeAilments(conditions);
+            state.writeConditions(conditions);
             written = conditions;
         }
-        ClusterContext.remember(indexes, view);
+        ClusterContext.mergeAppliedIndexes(indexes, view);
         if (now - indexesWritten > INDEXES_EVERY.toNanos()) {
             writeIndexes();
         }
@@ -93,7 +93,7 @@ final class ConditionTracker {
     /// records later would look like a rollback.
     ///
     /// @throws OperatorException if the file is unreadable
-    void recall() throws IOException {
+    void load() throws IOException {
         if (!recalled) {
             knownOnDisk = Map.copyOf(state.appliedIndexes());
             indexes.putAll(knownOnDisk);
@@ -112,9 +112,9 @@ final class ConditionTracker {
                     if (before == null || before.kind() != condition.kind()) {
                         return true;
                     }
-                    var grown = condition.lasting().minus(before.lasting());
+                    var grown = condition.duration().minus(before.duration());
                     return grown.compareTo(WRITE_MIN) >= 0
-                            && grown.compareTo(condition.lasting().dividedBy(10)) >= 0;
+                            && grown.compareTo(condition.duration().dividedBy(10)) >= 0;
                 });
     }
 

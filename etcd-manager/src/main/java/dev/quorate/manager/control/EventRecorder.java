@@ -39,7 +39,7 @@ final class EventRecorder {
     private @Nullable ReconcileStatus settled;
     private @Nullable Instant settledSince;
     private @Nullable Instant flappingAt;
-    private Optional<List<ReconcileStatus>> standing = Optional.empty();
+    private Optional<List<ReconcileStatus>> outstanding = Optional.empty();
 
     private EventRecorder(ClusterState state, ReconcileListener listener) {
         this.state = state;
@@ -47,33 +47,33 @@ final class EventRecorder {
     }
 
     static EventRecorder of(ClusterState state, ReconcileListener listener) throws IOException {
-        state.watchNote().ifPresent(listener::decided);
+        state.reconcileStatus().ifPresent(listener::decided);
         return new EventRecorder(state, listener);
     }
 
     /// Sets the outstanding refusals and waits. They remain in effect until the next call.
-    void standing(List<Decision> decisions, Instant now) {
-        standing =
+    void outstanding(List<Decision> decisions, Instant now) {
+        outstanding =
                 Optional.of(
                         decisions.stream()
-                                .flatMap(each -> lasting(each, now).stream())
+                                .flatMap(each -> toOutstanding(each, now).stream())
                                 .distinct()
                                 .toList());
     }
 
-    private static Optional<ReconcileStatus> lasting(Decision decision, Instant now) {
+    private static Optional<ReconcileStatus> toOutstanding(Decision decision, Instant now) {
         return switch (decision) {
             case Refuse(var code, var hazard, var remedy, var _) ->
                     Optional.of(
-                            note("refused", code.name(), hazard, remedy, now, Optional.empty()));
+                            status("refused", code.name(), hazard, remedy, now, Optional.empty()));
             case Wait(var reason, var deadline, var idle) when idle ->
-                    Optional.of(note("waiting", "", reason, "", now, Optional.of(deadline)));
+                    Optional.of(status("waiting", "", reason, "", now, Optional.of(deadline)));
             case Wait _, Proceed _, Converged _ -> Optional.empty();
         };
     }
 
     void healthy(String text, Instant now) throws IOException {
-        settle(note("healthy", "", text, "", now, Optional.empty()));
+        settle(status("healthy", "", text, "", now, Optional.empty()));
     }
 
     private void settle(ReconcileStatus status) throws IOException {
@@ -81,10 +81,10 @@ final class EventRecorder {
         var now = status.since();
         settledSince = settledSince == null ? now : settledSince;
         settled = status;
-        var calm = before == null || !before.says(status) || !within(CALM, flappingAt, now);
+        var calm = before == null || !before.sameDecision(status) || !within(CALM, flappingAt, now);
         flappingAt = calm ? null : flappingAt;
         if (calm || refusal(status)) {
-            say(status);
+            publish(status);
         }
     }
 
@@ -97,11 +97,11 @@ final class EventRecorder {
     }
 
     void acting(String text, Instant now) throws IOException {
-        say(note("acting", "", text, "", now, Optional.empty()));
+        publish(status("acting", "", text, "", now, Optional.empty()));
     }
 
     void waiting(String text, Instant now, Optional<Instant> until) throws IOException {
-        say(note("waiting", "", text, "", now, until));
+        publish(status("waiting", "", text, "", now, until));
     }
 
     /// Records a wait for a condition that may be short-lived or flapping.
@@ -111,24 +111,24 @@ final class EventRecorder {
             flappingAt = now;
         }
         settledSince = null;
-        if (!flapping || !refusalStands(now)) {
+        if (!flapping || !refusalInEffect(now)) {
             waiting(text, now, Optional.of(until));
         }
     }
 
-    private boolean refusalStands(Instant now) throws IOException {
+    private boolean refusalInEffect(Instant now) throws IOException {
         var last = settled;
         return last != null
                 && refusal(last)
                 && within(FLAP_WINDOW, last.since(), now)
-                && state.watchNote().filter(last::says).isPresent();
+                && state.reconcileStatus().filter(last::sameDecision).isPresent();
     }
 
     void refused(String code, String text, String remedy, Instant now) throws IOException {
-        settle(note("refused", code, text, remedy, now, Optional.empty()));
+        settle(status("refused", code, text, remedy, now, Optional.empty()));
     }
 
-    private static ReconcileStatus note(
+    private static ReconcileStatus status(
             String kind,
             String code,
             String text,
@@ -140,16 +140,17 @@ final class EventRecorder {
 
     /// Records a decision. The previous status is read from disk each time, because a frozen daemon
     /// may have overwritten it after another took over.
-    private void say(ReconcileStatus decided) throws IOException {
+    private void publish(ReconcileStatus decided) throws IOException {
         var now = decided.since();
-        var before = state.watchNote();
+        var before = state.reconcileStatus();
         var known = before.stream().flatMap(ReconcileStatus::all).toList();
-        var others = standing.or(() -> before.map(ReconcileStatus::standing)).orElse(List.of());
+        var others =
+                outstanding.or(() -> before.map(ReconcileStatus::outstanding)).orElse(List.of());
         var status =
                 first(known, decided)
                         .with(
                                 others.stream()
-                                        .filter(other -> !other.over(now))
+                                        .filter(other -> !other.expired(now))
                                         .map(other -> first(known, other).with(List.of()))
                                         .toList());
         if (before.filter(status::equals).isPresent()) {
@@ -157,8 +158,8 @@ final class EventRecorder {
         }
         if (before.isEmpty()) {
             // The status file is missing or corrupt, so end all open events.
-            for (var lasting : state.lasting()) {
-                state.enter(lasting.ended(now));
+            for (var toOutstanding : state.ongoingEvents()) {
+                state.append(toOutstanding.ended(now));
             }
         }
         for (var over : without(known, status.all())) {
@@ -168,8 +169,8 @@ final class EventRecorder {
         listener.decided(status);
         for (var begun : without(status.all().toList(), known.stream())) {
             log(begun, "");
-            if (entered(begun)) {
-                state.enter(entry(begun));
+            if (isEvent(begun)) {
+                state.append(entry(begun));
             }
         }
     }
@@ -177,27 +178,31 @@ final class EventRecorder {
     /// Returns the earlier report of the same status, if any, to keep its start time.
     private static ReconcileStatus first(List<ReconcileStatus> known, ReconcileStatus status) {
         return known.stream()
-                .filter(status::says)
+                .filter(status::sameDecision)
                 .findFirst()
                 .map(reported ->
-                        reported.over(status.since()) ? status.since(reported.since()) : reported)
+                        reported.expired(status.since())
+                                ? status.since(reported.since())
+                                : reported)
                 .orElse(status);
     }
 
     private static List<ReconcileStatus> without(
             List<ReconcileStatus> events, Stream<ReconcileStatus> others) {
         var reported = others.toList();
-        return events.stream().filter(status -> reported.stream().noneMatch(status::says)).toList();
+        return events.stream()
+                .filter(status -> reported.stream().noneMatch(status::sameDecision))
+                .toList();
     }
 
     private void end(ReconcileStatus status, Instant now) throws IOException {
-        if (entered(status)) {
+        if (isEvent(status)) {
             log(status, "ended: ");
-            state.enter(entry(status).ended(now));
+            state.append(entry(status).ended(now));
         }
     }
 
-    private static boolean entered(ReconcileStatus status) {
+    private static boolean isEvent(ReconcileStatus status) {
         return status.kind().equals("waiting") || refusal(status);
     }
 

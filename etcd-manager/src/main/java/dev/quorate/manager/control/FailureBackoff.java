@@ -37,7 +37,7 @@ final class FailureBackoff {
     /// @param until the end of the backoff, on the monotonic clock
     private record Last(
             Set<String> aims,
-            Map<MemberId, MemberCondition.Kind> suffering,
+            Map<MemberId, MemberCondition.Kind> conditionKinds,
             OperatorException problem,
             Duration pause,
             long until) {}
@@ -48,7 +48,7 @@ final class FailureBackoff {
     }
 
     /// Records that a run gave up on a step. Other failures cause no backoff.
-    void met(
+    void recordFailure(
             Journal.Writer run,
             OperatorException problem,
             Map<MemberId, MemberCondition> conditions) {
@@ -64,19 +64,19 @@ final class FailureBackoff {
         var unanswered =
                 asksEtcd(tried.get())
                         && problem.code() == ErrorCode.STEP_FAILED
-                        && !failed.get().reason().startsWith(MembershipChanger.REFUSED);
-        var suffering = suffering(conditions);
+                        && !failed.get().reason().startsWith(MembershipChanger.REJECTED);
+        var conditionKinds = conditionKinds(conditions);
         var before = last;
         var pause =
                 before != null
                                 && before.aims().contains(step)
-                                && before.suffering().equals(suffering)
+                                && before.conditionKinds().equals(conditionKinds)
                         ? longer(before.pause(), unanswered ? UNANSWERED_MAX : REFUSED_MAX)
                         : PAUSE_FIRST;
         last =
                 new Last(
                         Set.of(step, run.id()),
-                        suffering,
+                        conditionKinds,
                         problem,
                         pause,
                         nanos.getAsLong() + pause.toNanos());
@@ -92,7 +92,7 @@ final class FailureBackoff {
         return doubled.compareTo(longest) > 0 ? longest : doubled;
     }
 
-    private static Map<MemberId, MemberCondition.Kind> suffering(
+    private static Map<MemberId, MemberCondition.Kind> conditionKinds(
             Map<MemberId, MemberCondition> conditions) {
         var kinds = new HashMap<MemberId, MemberCondition.Kind>();
         conditions.forEach((id, condition) -> kinds.put(id, condition.kind()));
@@ -102,20 +102,20 @@ final class FailureBackoff {
     /// Returns the last error while the backoff is in effect.
     ///
     /// @param aim a step's summary or an operation ID
-    Optional<OperatorException> standing(String aim, Map<MemberId, MemberCondition> conditions) {
+    Optional<OperatorException> activeError(String aim, Map<MemberId, MemberCondition> conditions) {
         return Optional.ofNullable(last)
                 .filter(known -> known.aims().contains(aim))
                 .filter(known -> nanos.getAsLong() < known.until())
-                .filter(known -> known.suffering().equals(suffering(conditions)))
+                .filter(known -> known.conditionKinds().equals(conditionKinds(conditions)))
                 .map(Last::problem);
     }
 
-    boolean happened() {
+    boolean hasFailed() {
         return last != null;
     }
 
     /// Clears the backoff after another step has succeeded or no step is needed.
-    void over() {
+    void reset() {
         last = null;
     }
 }

@@ -60,6 +60,6 @@ record HistoryBuilder(
                 appliedIndexes,
                 folded.namesUsed(),
                 incarnation,
-                folded.vigil(conditions, suspensions));
+                folded.remediation(conditions, suspensions));
     }
 }

@@ -25,7 +25,7 @@ final class InterruptedOperations {
     private final InstantSource clock;
     private final LongSupplier nanos;
     private @Nullable Long leftSince;
-    private Optional<Operation> left = Optional.empty();
+    private Optional<Operation> pending = Optional.empty();
 
     /// @param nanos a monotonic clock
     InterruptedOperations(ClusterState records, InstantSource clock, LongSupplier nanos) {
@@ -48,7 +48,7 @@ final class InterruptedOperations {
                         .filter(Operation::planned)
                         .filter(operation -> !operation.closed())
                         .findFirst();
-        left = Optional.empty();
+        pending = Optional.empty();
         if (open.isEmpty() || own(open.get())) {
             leftSince = null;
             return open;
@@ -56,25 +56,25 @@ final class InterruptedOperations {
         if (abandoned(open.get())) {
             return open.filter(hopeless.negate());
         }
-        left = open.filter(_ -> leftSince != null);
+        pending = open.filter(_ -> leftSince != null);
         return Optional.empty();
     }
 
     /// Returns the operation that [#next] found too recent to resume. Starting another operation
     /// would supersede it.
-    Optional<Operation> left() {
-        return left;
+    Optional<Operation> pending() {
+        return pending;
     }
 
     /// Restarts the delay after an operation has been resumed.
-    void taken() {
+    void resumed() {
         leftSince = null;
     }
 
     /// Returns whether an operator's command was killed or timed out long enough ago, and leaves
     /// the cluster weakened until it is resumed.
     private boolean abandoned(Operation operation) throws IOException {
-        if (!weakens(operation.intent()) || heldBack() || holder().isPresent()) {
+        if (!weakens(operation.intent()) || suspended() || holder().isPresent()) {
             leftSince = null;
             return false;
         }
@@ -103,8 +103,8 @@ final class InterruptedOperations {
 
     /// Returns whether a pause or maintenance window is in effect. Operator commands ignore those,
     /// so the daemon must not resume such a command in the meantime.
-    boolean heldBack() throws IOException {
-        return records.orders().stand(clock.instant());
+    boolean suspended() throws IOException {
+        return records.suspensions().anyActive(clock.instant());
     }
 
     /// Returns the process that holds the cluster lock or is waiting for it.

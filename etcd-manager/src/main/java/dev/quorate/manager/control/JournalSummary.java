@@ -29,14 +29,14 @@ import java.util.Optional;
 final class JournalSummary {
     private static final int NUMBER_DIGITS_MAX = 9;
 
-    private final List<Asked> joins;
+    private final List<JoinRequest> joins;
     private final List<Integer> numbersAskedFor;
     private final RemediationHistory remediation;
     private int initialNumberMax;
     private Optional<EtcdVersion> started = Optional.empty();
 
     private JournalSummary(
-            List<Asked> joins,
+            List<JoinRequest> joins,
             List<Integer> numbersAskedFor,
             RemediationHistory remediation,
             int initialNumberMax) {
@@ -61,7 +61,7 @@ final class JournalSummary {
                                         operation -> operation.entries().getFirst().epoch()))
                         .toList();
         for (var operation : begun) {
-            var entries = inTurn(operation.entries());
+            var entries = withoutLateEntries(operation.entries());
             entries.forEach(summary::add);
             if (operation.planned()) {
                 summary.remediation.add(operation.intent(), entries);
@@ -72,18 +72,18 @@ final class JournalSummary {
 
     /// Drops late entries from a process that was suspended and lost the lock. They would otherwise
     /// undo what the next lock holder has done.
-    private static List<JournalEntry> inTurn(List<JournalEntry> entries) {
-        var inTurn = new ArrayList<JournalEntry>();
+    private static List<JournalEntry> withoutLateEntries(List<JournalEntry> entries) {
+        var withoutLateEntries = new ArrayList<JournalEntry>();
         var epochs = new HashSet<Long>();
         for (var entry : entries) {
-            var last = inTurn.isEmpty() ? entry : inTurn.getLast();
+            var last = withoutLateEntries.isEmpty() ? entry : withoutLateEntries.getLast();
             var isNew = epochs.add(entry.epoch());
             // Epochs restart if the lock files are lost, but sequence numbers continue.
             if (entry.epoch() >= last.epoch() || (isNew && entry.seq() > last.seq())) {
-                inTurn.add(entry);
+                withoutLateEntries.add(entry);
             }
         }
-        return inTurn;
+        return withoutLateEntries;
     }
 
     /// Returns a copy that includes the given entries.
@@ -104,7 +104,7 @@ final class JournalSummary {
     }
 
     private void add(JournalEntry entry) {
-        entry.intent().ifPresent(this::found);
+        entry.intent().ifPresent(this::addInitialMembers);
         entry.step()
                 .ifPresent(step -> {
                     join(entry, step);
@@ -113,8 +113,8 @@ final class JournalSummary {
                 });
     }
 
-    private void found(Intent intent) {
-        for (var placement : intent.founders()) {
+    private void addInitialMembers(Intent intent) {
+        for (var placement : intent.initialMembers()) {
             initialNumberMax = Math.max(initialNumberMax, numberOf(placement.member()));
         }
     }
@@ -141,7 +141,7 @@ final class JournalSummary {
         switch (entry.type()) {
             case INTENT ->
                     joins.add(
-                            new Asked(
+                            new JoinRequest(
                                     new Join(
                                             add.host(),
                                             add.member(),
@@ -155,7 +155,7 @@ final class JournalSummary {
                                             Optional.ofNullable(entry.evidence().get("member"))
                                                     .map(MemberId::parse)));
             case FAILED -> {
-                if (!answerLost(entry)) {
+                if (!outcomeUnknown(entry)) {
                     joins.removeLast();
                 }
             }
@@ -163,8 +163,8 @@ final class JournalSummary {
         }
     }
 
-    private static boolean answerLost(JournalEntry failed) {
-        return failed.reason().startsWith(MembershipChanger.ANSWER_LOST);
+    private static boolean outcomeUnknown(JournalEntry failed) {
+        return failed.reason().startsWith(MembershipChanger.OUTCOME_UNKNOWN);
     }
 
     /// Tracks the member names in use. A request with an unknown outcome may still arrive, so its
@@ -175,7 +175,7 @@ final class JournalSummary {
         }
         if (entry.type() == Type.INTENT) {
             numbersAskedFor.add(numberOf(add.member()));
-        } else if (entry.type() == Type.FAILED && !answerLost(entry)) {
+        } else if (entry.type() == Type.FAILED && !outcomeUnknown(entry)) {
             numbersAskedFor.removeLast();
         }
     }
@@ -206,7 +206,7 @@ final class JournalSummary {
     }
 
     List<Join> joins() {
-        return joins.stream().map(Asked::join).toList();
+        return joins.stream().map(JoinRequest::join).toList();
     }
 
     /// Returns the highest numeric suffix of any name that the cluster has used, or 0.
@@ -223,18 +223,19 @@ final class JournalSummary {
         return started;
     }
 
-    RemediationState vigil(Map<MemberId, MemberCondition> conditions, Suspensions suspensions) {
-        return remediation.vigil(conditions, suspensions);
+    RemediationState remediation(
+            Map<MemberId, MemberCondition> conditions, Suspensions suspensions) {
+        return remediation.remediation(conditions, suspensions);
     }
 
     /// @param epoch the epoch of the lock holder that sent the request
-    private record Asked(Join join, long epoch) {
+    private record JoinRequest(Join join, long epoch) {
         boolean answered() {
             return join.id().isPresent();
         }
 
-        Asked as(Optional<MemberId> id) {
-            return new Asked(new Join(join.host(), join.member(), join.peerUrl(), id), epoch);
+        JoinRequest as(Optional<MemberId> id) {
+            return new JoinRequest(new Join(join.host(), join.member(), join.peerUrl(), id), epoch);
         }
     }
 }

@@ -14,7 +14,7 @@ public record OperationReport(
     }
 
     /// Returns the time spent building and installing restored data.
-    public Duration placing() {
+    public Duration installTime() {
         return steps.stream()
                 .filter(step -> step.step().startsWith("install "))
                 .map(StepReport::took)

@@ -55,7 +55,7 @@ final class OperationRunner {
     private final ClusterSpec spec;
     private final ViewSupplier views;
     private final StepExecutor executor;
-    private final Turn turn;
+    private final RunControl turn;
     private final Clock clock;
     private final OperationListener listener;
 
@@ -64,25 +64,25 @@ final class OperationRunner {
 
     /// Observes the cluster.
     interface ViewSupplier {
-        ClusterView look() throws IOException, InterruptedException;
+        ClusterView observe() throws IOException, InterruptedException;
     }
 
     /// Provides the history for a decision.
-    interface Recall {
+    interface HistorySupplier {
         /// @param written the entries that this run has added to the journal
         /// @param now the time of the decision
         ClusterHistory with(List<JournalEntry> written, Instant now) throws IOException;
     }
 
     /// Controls whether the run may continue.
-    interface Turn {
+    interface RunControl {
         /// Checks the lock immediately before each side effect.
         ///
         /// @throws OperatorException if another process has taken over
         void check() throws IOException;
 
         /// Returns whether to stop before the next step and leave the operation open.
-        boolean over() throws IOException;
+        boolean shouldYield() throws IOException;
 
         /// Returns whether the daemon runs the operation. Errors then lead to a new decision
         /// instead of being thrown.
@@ -92,15 +92,15 @@ final class OperationRunner {
         int failuresMax();
 
         /// Returns the control for a command, which never yields the lock.
-        static Turn of(HeldLock lock) {
-            return new Turn() {
+        static RunControl of(HeldLock lock) {
+            return new RunControl() {
                 @Override
                 public void check() throws IOException {
                     lock.check();
                 }
 
                 @Override
-                public boolean over() {
+                public boolean shouldYield() {
                     return false;
                 }
 
@@ -121,13 +121,13 @@ final class OperationRunner {
     ///
     /// @param end [Converged], [Refuse] or an idle [Wait]; empty if the run yielded and left the
     ///   operation open
-    record Ended(Optional<Decision> end, List<StepReport> steps, Instant begun) {}
+    record Outcome(Optional<Decision> end, List<StepReport> steps, Instant begun) {}
 
     OperationRunner(
             ClusterSpec spec,
             ViewSupplier views,
             StepExecutor executor,
-            Turn turn,
+            RunControl turn,
             Clock clock,
             OperationListener listener) {
         this.spec = spec;
@@ -141,7 +141,7 @@ final class OperationRunner {
     /// Runs the operation for a command and throws if it is refused.
     ///
     /// @param deadline the time after which the run stops between two steps
-    OperationReport report(Journal.Writer journal, Recall recall, Instant deadline)
+    OperationReport report(Journal.Writer journal, HistorySupplier recall, Instant deadline)
             throws IOException, InterruptedException {
         var ended = run(journal, recall, deadline);
         return switch (ended.end().orElseThrow()) {
@@ -154,15 +154,15 @@ final class OperationRunner {
     }
 
     /// @param deadline the time after which the run stops between two steps
-    Ended run(Journal.Writer journal, Recall recall, Instant deadline)
+    Outcome run(Journal.Writer journal, HistorySupplier recall, Instant deadline)
             throws IOException, InterruptedException {
         var begun = clock.instant();
         var steps = new ArrayList<StepReport>();
         var failures = 0;
         var waitingFor = "";
-        while (!turn.over()) {
+        while (!turn.shouldYield()) {
             var observedAt = clock.nanos();
-            var view = views.look();
+            var view = views.observe();
             var now = clock.instant();
             var history = recall.with(journal.written(), now);
             var decision = new Planner().decide(spec, view, history, now);
@@ -170,16 +170,16 @@ final class OperationRunner {
                 case Converged(var reason) -> {
                     var voters = view.voters().stream().map(seen -> seen.member().id()).toList();
                     journal.close(reason, voters, now);
-                    return new Ended(Optional.of(decision), steps, begun);
+                    return new Outcome(Optional.of(decision), steps, begun);
                 }
                 case Refuse refuse -> {
-                    journal.close("refused: " + refuse.hazard(), now);
-                    return new Ended(Optional.of(decision), steps, begun);
+                    journal.close("refused: " + refuse.problem(), now);
+                    return new Outcome(Optional.of(decision), steps, begun);
                 }
                 case Wait(var reason, var _, var idle) -> {
                     if (idle) {
                         journal.close("waiting: " + reason, now);
-                        return new Ended(Optional.of(decision), steps, begun);
+                        return new Outcome(Optional.of(decision), steps, begun);
                     }
                     stopAtDeadline(journal, reason, now, deadline);
                     if (!reason.equals(waitingFor)) {
@@ -201,7 +201,7 @@ final class OperationRunner {
                 }
             }
         }
-        return new Ended(Optional.empty(), steps, begun);
+        return new Outcome(Optional.empty(), steps, begun);
     }
 
     private boolean applied(
@@ -303,9 +303,9 @@ final class OperationRunner {
 
     private static OperatorException refused(Refuse refuse, List<StepReport> steps) {
         return new OperatorException(
-                refuse.waited() ? Failure.TIMED_OUT : Failure.REFUSED,
+                refuse.timedOut() ? Failure.TIMED_OUT : Failure.REFUSED,
                 refuse.code(),
-                refuse.hazard(),
+                refuse.problem(),
                 steps.isEmpty()
                         ? "Nothing was changed."
                         : "Stopped after %s. No further step was started."

@@ -8,14 +8,14 @@ import java.time.Duration;
 /// Adapts the daemon's poll interval and probe timeout to the cluster's response time, within
 /// bounds.
 ///
-/// @param answering the smoothed duration of an observation in which all members respond
-record PollInterval(Duration answering) {
+/// @param responseTime the smoothed duration of an observation in which all members respond
+record PollInterval(Duration responseTime) {
     static final PollInterval FIRST = new PollInterval(Duration.ofMillis(250));
 
     private static final Duration DEADLINE_MIN = Duration.ofSeconds(1);
     private static final Duration DEADLINE_MAX = Duration.ofSeconds(5);
-    private static final Duration CALM = Duration.ofSeconds(1);
-    private static final Duration ALERT = Duration.ofMillis(250);
+    private static final Duration HEALTHY_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration DEGRADED_INTERVAL = Duration.ofMillis(250);
 
     /// Spreads the load when one daemon monitors many clusters.
     private static final Duration PER_CLUSTER = Duration.ofMillis(15);
@@ -30,12 +30,12 @@ record PollInterval(Duration answering) {
                         && asked.stream()
                                 .allMatch(host ->
                                         host.answered().flatMap(Answered::leader).isPresent())
-                ? new PollInterval(answering.multipliedBy(7).plus(took).dividedBy(8))
+                ? new PollInterval(responseTime.multipliedBy(7).plus(took).dividedBy(8))
                 : this;
     }
 
     Duration deadline() {
-        var wanted = answering.multipliedBy(4);
+        var wanted = responseTime.multipliedBy(4);
         return wanted.compareTo(DEADLINE_MIN) < 0
                 ? DEADLINE_MIN
                 : wanted.compareTo(DEADLINE_MAX) > 0 ? DEADLINE_MAX : wanted;
@@ -43,9 +43,9 @@ record PollInterval(Duration answering) {
 
     /// @param healthy whether the cluster is healthy
     Duration untilNext(boolean healthy, int clusters) {
-        var least = healthy ? CALM : ALERT;
+        var least = healthy ? HEALTHY_INTERVAL : DEGRADED_INTERVAL;
         var fair = PER_CLUSTER.multipliedBy(clusters);
-        var slow = answering.multipliedBy(healthy ? 4 : 1);
+        var slow = responseTime.multipliedBy(healthy ? 4 : 1);
         var longer = fair.compareTo(slow) > 0 ? fair : slow;
         return longer.compareTo(least) > 0 ? longer : least;
     }

@@ -14,22 +14,22 @@ import java.util.List;
 /// reads can only time out, and until all are running, decisions depend only on the hosts. The
 /// timeout is therefore very short during bootstrap.
 final class ProbeTimeout {
-    static final Duration USUAL = Duration.ofSeconds(2);
-    static final Duration FOUNDING = Duration.ofMillis(50);
+    static final Duration NORMAL = Duration.ofSeconds(2);
+    static final Duration BOOTSTRAP = Duration.ofMillis(50);
 
     private final List<Placement> initialMembers;
     private boolean allRun;
 
     ProbeTimeout(Intent intent) {
-        this.initialMembers = intent.founders();
+        this.initialMembers = intent.initialMembers();
         this.allRun = initialMembers.isEmpty();
     }
 
     Duration deadline() {
-        return allRun ? USUAL : FOUNDING;
+        return allRun ? NORMAL : BOOTSTRAP;
     }
 
-    void saw(ClusterView view) {
+    void observe(ClusterView view) {
         allRun =
                 initialMembers.stream()
                         .allMatch(placement ->

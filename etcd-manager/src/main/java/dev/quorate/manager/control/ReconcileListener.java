@@ -13,7 +13,7 @@ public interface ReconcileListener {
     ReconcileListener NONE =
             new ReconcileListener() {
                 @Override
-                public void looked(ClusterSpec spec, ClusterView view, Duration took) {}
+                public void observed(ClusterSpec spec, ClusterView view, Duration took) {}
 
                 @Override
                 public void decided(ReconcileStatus status) {}
@@ -23,7 +23,7 @@ public interface ReconcileListener {
             };
 
     /// @param took the duration of the observation
-    void looked(ClusterSpec spec, ClusterView view, Duration took);
+    void observed(ClusterSpec spec, ClusterView view, Duration took);
 
     /// Reports a changed status, and at startup the status left by the previous daemon.
     void decided(ReconcileStatus status);

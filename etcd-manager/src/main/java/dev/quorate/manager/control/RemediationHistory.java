@@ -61,7 +61,7 @@ final class RemediationHistory {
     void add(Intent intent, List<JournalEntry> entries) {
         for (var entry : entries) {
             applied = entry.members().or(() -> applied);
-            if (intent.sizes() && !entry.voters().isEmpty()) {
+            if (intent.setsVoterCount() && !entry.voters().isEmpty()) {
                 // The requested size was reached, so members removed earlier no longer count as
                 // missing.
                 voters.clear();
@@ -73,10 +73,10 @@ final class RemediationHistory {
                             case INTENT -> announced(intent, step, entry.at());
                             case DONE -> {
                                 done(intent, step);
-                                exchanged(step, entry.evidence());
+                                replacedExternally(step, entry.evidence());
                             }
                             case FAILED -> {
-                                if (!entry.reason().startsWith(MembershipChanger.ANSWER_LOST)) {
+                                if (!entry.reason().startsWith(MembershipChanger.OUTCOME_UNKNOWN)) {
                                     undone(intent, step);
                                 }
                             }
@@ -86,7 +86,8 @@ final class RemediationHistory {
         }
     }
 
-    RemediationState vigil(Map<MemberId, MemberCondition> conditions, Suspensions suspensions) {
+    RemediationState remediation(
+            Map<MemberId, MemberCondition> conditions, Suspensions suspensions) {
         return new RemediationState(
                 conditions,
                 restarts,
@@ -121,7 +122,7 @@ final class RemediationHistory {
                 permit.id().filter(id -> !voters.contains(id)).ifPresent(learners::add);
             }
             case RemoveMember remove -> {
-                lastRemovedVoter = mayHaveAVote(remove);
+                lastRemovedVoter = mayBeVoter(remove);
                 voters.remove(remove.id());
                 removed.add(remove.id());
                 if (lastRemovedVoter && automatic) {
@@ -144,7 +145,7 @@ final class RemediationHistory {
     /// Returns whether a removed member may have been a voter. A lost journal or promotion response
     /// can hide a voter, so only known learners and members that never published a name are ruled
     /// out.
-    private boolean mayHaveAVote(RemoveMember remove) {
+    private boolean mayBeVoter(RemoveMember remove) {
         return voters.contains(remove.id())
                 || (!learners.contains(remove.id())
                         && !removed.contains(remove.id())
@@ -166,8 +167,8 @@ final class RemediationHistory {
         }
     }
 
-    private void exchanged(PlanStep step, Map<String, String> evidence) {
-        var before = evidence.get(StepExecutor.INSTEAD_OF);
+    private void replacedExternally(PlanStep step, Map<String, String> evidence) {
+        var before = evidence.get(StepExecutor.REPLACES);
         if (step instanceof RecordMemberId recordId
                 && before != null
                 && voters.remove(MemberId.parse(before))) {

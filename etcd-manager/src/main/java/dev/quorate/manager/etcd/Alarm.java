@@ -21,7 +21,7 @@ public record Alarm(MemberId member, String name) {
 
     /// Parses the alarms from the errors in a member's status, which lists all alarms of the
     /// cluster.
-    public static List<Alarm> among(List<String> errors) {
+    public static List<Alarm> parseAll(List<String> errors) {
         return errors.stream()
                 .map(TEXT::matcher)
                 .filter(Matcher::matches)
@@ -35,7 +35,7 @@ public record Alarm(MemberId member, String name) {
     }
 
     /// Returns whether the alarm may apply to the given member's data.
-    public boolean concerns(MemberId other) {
+    public boolean appliesTo(MemberId other) {
         return member.equals(other) || member.equals(MemberId.NONE);
     }
 }

@@ -35,7 +35,7 @@ public interface WatchStream extends AutoCloseable {
         ///
         /// @param compactRevision the compact revision if the requested history was compacted,
         ///   otherwise 0
-        record Cancelled(long compactRevision, String reason) implements Message {}
+        record Canceled(long compactRevision, String reason) implements Message {}
     }
 
     /// A change to one key.

@@ -58,7 +58,7 @@ public interface Host {
     ///
     /// @param preparedMember the directory that becomes `member`
     /// @throws dev.quorate.OperatorException if the member has data or is running
-    void place(HostSpec host, Path preparedMember) throws IOException;
+    void installData(HostSpec host, Path preparedMember) throws IOException;
 
     /// @param binary the absolute path of the executable. Its file name must be `etcd`, because
     ///   member processes are recognized by that name

@@ -75,7 +75,7 @@ public final class IdentityFormat {
 
     public static MemberRecord read(byte[] content) {
         if (content.length > SIZE_MAX) {
-            return new MemberRecord.Damaged(
+            return new MemberRecord.Corrupt(
                     "the file has %d bytes, more than the limit of %d"
                             .formatted(content.length, SIZE_MAX));
         }
@@ -83,7 +83,7 @@ public final class IdentityFormat {
             var decoder = StandardCharsets.US_ASCII.newDecoder();
             return read(decoder.decode(ByteBuffer.wrap(content)).toString());
         } catch (CharacterCodingException _) {
-            return new MemberRecord.Damaged("the file is not ASCII text");
+            return new MemberRecord.Corrupt("the file is not ASCII text");
         }
     }
 
@@ -91,22 +91,22 @@ public final class IdentityFormat {
         var lines = List.of(text.split("\n", -1));
         var format = lines.size() < 2 ? null : FORMAT_LINE.matcher(lines.get(1));
         if (format == null || !format.matches() || !lines.getFirst().equals("{")) {
-            return new MemberRecord.Damaged("line 2 does not contain the format version");
+            return new MemberRecord.Corrupt("line 2 does not contain the format version");
         }
         var version = Integer.parseInt(format.group(1));
         if (version > VERSION) {
             return new MemberRecord.Newer(version);
         }
         if (version < 1) {
-            return new MemberRecord.Damaged("unknown format " + version);
+            return new MemberRecord.Corrupt("unknown format " + version);
         }
         try {
             var identity = new Lines(lines).identity();
             return new String(write(identity), StandardCharsets.US_ASCII).equals(text)
                     ? new MemberRecord.Present(identity)
-                    : new MemberRecord.Damaged("a value is not in canonical form");
+                    : new MemberRecord.Corrupt("a value is not in canonical form");
         } catch (IllegalArgumentException | DateTimeException e) {
-            return new MemberRecord.Damaged(String.valueOf(e.getMessage()));
+            return new MemberRecord.Corrupt(String.valueOf(e.getMessage()));
         }
     }
 

@@ -67,7 +67,7 @@ public record IdentityRecord(
                 writtenAt);
     }
 
-    public IdentityRecord on(long deviceNumber) {
+    public IdentityRecord withDevice(long deviceNumber) {
         return new IdentityRecord(
                 managerUid,
                 cluster,

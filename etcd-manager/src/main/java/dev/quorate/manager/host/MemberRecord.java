@@ -10,7 +10,7 @@ public sealed interface MemberRecord {
     /// the record is not overwritten.
     ///
     /// @param problem the parse error
-    record Damaged(String problem) implements MemberRecord {}
+    record Corrupt(String problem) implements MemberRecord {}
 
     /// The record was written by a newer version of Quorate.
     ///

@@ -44,7 +44,7 @@ public record ClusterView(
         for (var member : membership.get().members()) {
             var seen = new MemberView(member, hostOf(member, hosts));
             members.add(
-                    seen.state() == State.LOST && carriedElsewhere(seen, hosts)
+                    seen.state() == State.LOST && dataOnAnotherHost(seen, hosts)
                             ? new MemberView(member, seen.host(), State.UNKNOWN)
                             : seen);
         }
@@ -54,7 +54,7 @@ public record ClusterView(
     /// Returns whether an apparently lost member's data is on another host, as when two data
     /// directories are swapped in the spec. A member whose own identity record is in place is never
     /// looked for elsewhere.
-    private static boolean carriedElsewhere(MemberView lost, List<HostView> hosts) {
+    private static boolean dataOnAnotherHost(MemberView lost, List<HostView> hosts) {
         return !isRecordOf(lost, lost.host().orElseThrow())
                 && hosts.stream()
                         .filter(at -> at.data() == HostView.Data.PRESENT)
@@ -71,7 +71,7 @@ public record ClusterView(
 
     private static Optional<HostView> hostOf(Member member, List<HostView> hosts) {
         for (var seen : hosts) {
-            if (member.peerUrls().contains(seen.host().peerUrl())) {
+            if (member.peerUrls().contains(seen.spec().peerUrl())) {
                 return Optional.of(seen);
             }
         }
@@ -79,7 +79,7 @@ public record ClusterView(
     }
 
     public Optional<HostView> host(String name) {
-        return hosts.stream().filter(seen -> seen.host().name().equals(name)).findFirst();
+        return hosts.stream().filter(seen -> seen.spec().name().equals(name)).findFirst();
     }
 
     public List<MemberView> voters() {
@@ -132,7 +132,7 @@ public record ClusterView(
         var current = answers.stream().filter(Answered::linearizable).toList();
         var alarms = new TreeMap<String, Set<MemberId>>();
         for (var status : current.isEmpty() ? answers : current) {
-            for (var alarm : Alarm.among(status.errors())) {
+            for (var alarm : Alarm.parseAll(status.errors())) {
                 alarms.computeIfAbsent(alarm.name(), _ -> new TreeSet<>()).add(alarm.member());
             }
         }

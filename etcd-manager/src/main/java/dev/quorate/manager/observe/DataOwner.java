@@ -34,7 +34,7 @@ public record DataOwner(
 
     /// Returns whether the host's data belongs to another member or cluster, and so says nothing
     /// about this host's member.
-    public boolean ofOthers() {
+    public boolean isForeign() {
         return !ours || stage == Stage.MISPLACED;
     }
 

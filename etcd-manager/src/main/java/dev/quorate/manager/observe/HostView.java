@@ -13,34 +13,34 @@ import java.util.OptionalLong;
 /// @param reachable whether the host could be inspected. If not, `identity` and `runningSince` are
 ///   meaningless, and `data` only distinguishes an unreadable disk from an unreachable host.
 /// @param runningSince the start time of the member's process; empty if none is running
-/// @param trouble the cause of the member's exit according to its log, or the reason why inspection
-///   failed
-/// @param answer the result of probing the client endpoint
-/// @param signs further diagnostics
+/// @param exitCause the cause of the member's exit according to its log, or the reason why
+///   inspection failed
+/// @param probe the result of probing the client endpoint
+/// @param diagnostics further diagnostics
 public record HostView(
-        HostSpec host,
+        HostSpec spec,
         boolean reachable,
         Optional<DataOwner> identity,
         Optional<Instant> runningSince,
         Data data,
-        Optional<Trouble> trouble,
-        ProbeResult answer,
-        Signs signs) {
+        Optional<ExitCause> exitCause,
+        ProbeResult probe,
+        Diagnostics diagnostics) {
     public HostView(
-            HostSpec host,
+            HostSpec spec,
             boolean reachable,
             Optional<DataOwner> identity,
             Optional<Instant> runningSince,
             Data data,
-            Optional<Trouble> trouble,
-            ProbeResult answer) {
-        this(host, reachable, identity, runningSince, data, trouble, answer, Signs.NONE);
+            Optional<ExitCause> exitCause,
+            ProbeResult probe) {
+        this(spec, reachable, identity, runningSince, data, exitCause, probe, Diagnostics.NONE);
     }
 
     /// Returns a host without data or a process.
-    public static HostView empty(HostSpec host) {
+    public static HostView empty(HostSpec spec) {
         return new HostView(
-                host,
+                spec,
                 true,
                 Optional.empty(),
                 Optional.empty(),
@@ -59,19 +59,19 @@ public record HostView(
     /// @param freeBytes the free space on the data volume; present only if the member exited on a
     ///   full disk
     /// @param readOnly whether a stopped member's directory is read-only
-    public record Signs(
+    public record Diagnostics(
             OptionalLong logEnd,
             String otherVolume,
             List<String> drift,
             OptionalLong freeBytes,
             boolean readOnly) {
-        public static final Signs NONE = new Signs(OptionalLong.empty(), "", List.of());
+        public static final Diagnostics NONE = new Diagnostics(OptionalLong.empty(), "", List.of());
 
-        public Signs(OptionalLong logEnd, String otherVolume, List<String> drift) {
+        public Diagnostics(OptionalLong logEnd, String otherVolume, List<String> drift) {
             this(logEnd, otherVolume, drift, OptionalLong.empty(), false);
         }
 
-        public Signs {
+        public Diagnostics {
             drift = List.copyOf(drift);
         }
     }
@@ -89,43 +89,51 @@ public record HostView(
     /// @param corrupt whether the data is corrupt, so that a restart cannot help
     /// @param beforeData whether the process exited before it could write any data
     /// @param text the cause and the evidence, on one line
-    public record Trouble(boolean corrupt, boolean beforeData, String text) {}
+    public record ExitCause(boolean corrupt, boolean beforeData, String text) {}
 
-    public HostView blaming(Trouble cause) {
+    public HostView withExitCause(ExitCause cause) {
         return new HostView(
-                host, reachable, identity, runningSince, data, Optional.of(cause), answer, signs);
+                spec,
+                reachable,
+                identity,
+                runningSince,
+                data,
+                Optional.of(cause),
+                probe,
+                diagnostics);
     }
 
-    public HostView answering(ProbeResult result) {
-        return new HostView(host, reachable, identity, runningSince, data, trouble, result, signs);
+    public HostView withProbe(ProbeResult result) {
+        return new HostView(
+                spec, reachable, identity, runningSince, data, exitCause, result, diagnostics);
     }
 
     /// Returns a copy for a host whose recorded member was removed and replaced by `another`, whose
     /// ID has not been recorded yet.
-    HostView holding(MemberId another) {
+    HostView withMember(MemberId another) {
         return new HostView(
-                host,
+                spec,
                 reachable,
                 identity.map(recorded -> recorded.as(another)),
                 runningSince,
                 data,
-                trouble,
-                answer,
-                signs);
+                exitCause,
+                probe,
+                diagnostics);
     }
 
     /// Returns a copy for a host that has another member's data, so that the state of its own
     /// member's data is unknown.
-    HostView holdingOthers(String whose) {
+    HostView withMisplacedData(String whose) {
         return new HostView(
-                host,
+                spec,
                 reachable,
                 identity.map(recorded -> recorded.misplaced(whose)),
                 runningSince,
                 data,
-                trouble,
-                answer,
-                signs);
+                exitCause,
+                probe,
+                diagnostics);
     }
 
     /// Returns whether a process is running while its data is not yet created, deleted or
@@ -135,7 +143,7 @@ public record HostView(
     }
 
     public String name() {
-        return host.name();
+        return spec.name();
     }
 
     public boolean running() {
@@ -149,44 +157,44 @@ public record HostView(
     }
 
     /// Returns the reason why the host could not be inspected.
-    public String whyUnseen() {
-        return trouble.map(Trouble::text).orElse("the disk is not responding");
+    public String inspectionError() {
+        return exitCause.map(ExitCause::text).orElse("the disk is not responding");
     }
 
     /// Returns whether the host has no identity record, data or process.
-    public boolean bare() {
+    public boolean isEmpty() {
         return reachable && identity.isEmpty() && data == Data.NONE && !running();
     }
 
     /// Returns whether the host is empty and no other cluster's etcd uses its port.
     public boolean vacant() {
-        return bare() && stranger().isEmpty();
+        return isEmpty() && foreignCluster().isEmpty();
     }
 
     /// Returns whether data on the host can be quarantined. That fails on an unreadable disk and on
     /// one that is mounted read-only, as after an I/O error.
     public boolean clearable() {
-        return data != Data.UNREADABLE && !signs.readOnly();
+        return data != Data.UNREADABLE && !diagnostics.readOnly();
     }
 
     /// Returns whether a new member can use the host after its current member is removed.
     public boolean reusable() {
-        return stranger().isEmpty()
-                && (bare()
+        return foreignCluster().isEmpty()
+                && (isEmpty()
                         || (reachable
                                 && clearable()
-                                && identity.filter(record -> !record.ofOthers()).isPresent()));
+                                && identity.filter(record -> !record.isForeign()).isPresent()));
     }
 
     /// Returns the foreign cluster that responds on this host's endpoint, if any.
-    public Optional<ProbeResult.ForeignCluster> stranger() {
-        return answer instanceof ProbeResult.ForeignCluster other
+    public Optional<ProbeResult.ForeignCluster> foreignCluster() {
+        return probe instanceof ProbeResult.ForeignCluster other
                 ? Optional.of(other)
                 : Optional.empty();
     }
 
     public Optional<ProbeResult.Answered> answered() {
-        return answer instanceof ProbeResult.Answered result
+        return probe instanceof ProbeResult.Answered result
                 ? Optional.of(result)
                 : Optional.empty();
     }

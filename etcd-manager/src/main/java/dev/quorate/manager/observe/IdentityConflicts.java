@@ -1,7 +1,7 @@
 package dev.quorate.manager.observe;
 
 import dev.quorate.manager.observe.HostView.Data;
-import dev.quorate.manager.observe.HostView.Trouble;
+import dev.quorate.manager.observe.HostView.ExitCause;
 import dev.quorate.manager.observe.Membership.Member;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -14,56 +14,57 @@ import java.util.Optional;
 /// data may have been copied there, or two volumes may be mounted in each other's place.
 ///
 /// @param membership the member list, confirmed or not
-record IdentityConflicts(List<Look> looks, Optional<Membership> membership) {
+record IdentityConflicts(List<Inspection> inspections, Optional<Membership> membership) {
     /// The result of inspecting one host.
     ///
     /// @param writer the member that wrote the data, if it is not the member in the identity record
-    record Look(HostView at, Optional<MemberId> writer) {
-        Look(HostView at) {
-            this(at, Optional.empty());
+    record Inspection(HostView host, Optional<MemberId> writer) {
+        Inspection(HostView host) {
+            this(host, Optional.empty());
         }
 
-        Look with(HostView other) {
-            return new Look(other, writer);
+        Inspection with(HostView other) {
+            return new Inspection(other, writer);
         }
 
         private boolean carries(MemberId id) {
-            return at.answered().filter(status -> status.member().equals(id)).isPresent()
+            return host.answered().filter(status -> status.member().equals(id)).isPresent()
                     || (writer.isEmpty()
-                            && at.data() == Data.PRESENT
-                            && at.identity().flatMap(DataOwner::id).equals(Optional.of(id)));
+                            && host.data() == Data.PRESENT
+                            && host.identity().flatMap(DataOwner::id).equals(Optional.of(id)));
         }
     }
 
     List<HostView> resolved() {
-        return looks.stream()
-                .map(look -> look.writer().map(writer -> resolved(look, writer)).orElse(look.at()))
+        return inspections.stream()
+                .map(look ->
+                        look.writer().map(writer -> resolved(look, writer)).orElse(look.host()))
                 .toList();
     }
 
-    private HostView resolved(Look look, MemberId writer) {
-        var at = look.at();
+    private HostView resolved(Inspection look, MemberId writer) {
+        var at = look.host();
         var recorded = at.identity().flatMap(DataOwner::id);
         if (member(writer).filter(seen -> hasPlace(seen, at, recorded)).isPresent()) {
-            return at.holding(writer);
+            return at.withMember(writer);
         }
-        var own = looks.stream().filter(other -> other.writer().equals(recorded)).findFirst();
+        var own = inspections.stream().filter(other -> other.writer().equals(recorded)).findFirst();
         if (own.isPresent()) {
-            return at.holdingOthers(
+            return at.withMisplacedData(
                     "the data of member %s; this member's data is on host %s"
-                            .formatted(writer, own.get().at().host().name()));
+                            .formatted(writer, own.get().host().spec().name()));
         }
         var copy =
-                looks.stream()
-                        .filter(other -> !other.at().host().equals(at.host()))
+                inspections.stream()
+                        .filter(other -> !other.host().spec().equals(at.spec()))
                         .anyMatch(other -> other.carries(writer));
         if (!copy && member(writer).isPresent()) {
-            return at.holdingOthers(
+            return at.withMisplacedData(
                     "the data of member %s, which belongs on another host".formatted(writer));
         }
         return copy || (!at.running() && membership.filter(Membership::confirmed).isPresent())
-                ? at.blaming(
-                        new Trouble(
+                ? at.withExitCause(
+                        new ExitCause(
                                 true, false, "the directory contains the data of member " + writer))
                 : at;
     }
@@ -75,10 +76,10 @@ record IdentityConflicts(List<Look> looks, Optional<Membership> membership) {
     /// Returns whether the member belongs on this host. Its peer URL may be spelled differently
     /// from the spec.
     private boolean hasPlace(Member member, HostView at, Optional<MemberId> recorded) {
-        return member.peerUrls().contains(at.host().peerUrl())
+        return member.peerUrls().contains(at.spec().peerUrl())
                 || (recorded.flatMap(this::member).isEmpty()
-                        && looks.stream()
-                                .map(look -> look.at().host().peerUrl())
+                        && inspections.stream()
+                                .map(look -> look.host().spec().peerUrl())
                                 .noneMatch(member.peerUrls()::contains));
     }
 }

@@ -63,12 +63,12 @@ public record MemberView(Member member, Optional<HostView> host, State state) {
             return withoutRecord(at, member);
         }
         if (dataIsGone(at)) {
-            return at.signs().otherVolume().isEmpty() ? State.LOST : State.UNKNOWN;
+            return at.diagnostics().otherVolume().isEmpty() ? State.LOST : State.UNKNOWN;
         }
         if (at.running()) {
             return answered.map(status -> answering(member, status)).orElse(State.UNRESPONSIVE);
         }
-        if (at.trouble().map(HostView.Trouble::corrupt).orElse(false)) {
+        if (at.exitCause().map(HostView.ExitCause::corrupt).orElse(false)) {
             return State.CORRUPT;
         }
         return at.data() == Data.PRESENT ? State.CRASHED : State.UNSTARTED;
@@ -85,7 +85,7 @@ public record MemberView(Member member, Optional<HostView> host, State state) {
     /// anything about this member.
     private static boolean carriesUnexplainedData(HostView at) {
         return at.identity()
-                .map(DataOwner::ofOthers)
+                .map(DataOwner::isForeign)
                 .orElse(at.data() != Data.NONE || at.running());
     }
 
@@ -140,7 +140,7 @@ public record MemberView(Member member, Optional<HostView> host, State state) {
     }
 
     /// Returns whether the member can recover, because neither its data nor its host is lost.
-    public boolean mayServeAgain() {
+    public boolean canRecover() {
         return switch (state) {
             case HEALTHY, LEARNING, UNRESPONSIVE, UNSTARTED, CRASHED -> true;
             case UNKNOWN -> host.map(HostView::reachable).orElse(true);
@@ -165,7 +165,7 @@ public record MemberView(Member member, Optional<HostView> host, State state) {
     /// Like [#caughtUp], but uses the log on disk, for a recently started learner that does not
     /// respond.
     public boolean logCaughtUp(long leaderIndex) {
-        var logEnd = host.map(at -> at.signs().logEnd()).orElse(OptionalLong.empty());
+        var logEnd = host.map(at -> at.diagnostics().logEnd()).orElse(OptionalLong.empty());
         return logEnd.isPresent() && leaderIndex - logEnd.getAsLong() < LAG_ENTRIES_MAX;
     }
 }

@@ -14,9 +14,9 @@ import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.observe.DataOwner.Stage;
 import dev.quorate.manager.observe.HostView.Data;
-import dev.quorate.manager.observe.HostView.Signs;
-import dev.quorate.manager.observe.HostView.Trouble;
-import dev.quorate.manager.observe.IdentityConflicts.Look;
+import dev.quorate.manager.observe.HostView.Diagnostics;
+import dev.quorate.manager.observe.HostView.ExitCause;
+import dev.quorate.manager.observe.IdentityConflicts.Inspection;
 import dev.quorate.manager.observe.Membership.Member;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.observe.ProbeResult.ForeignCluster;
@@ -84,13 +84,17 @@ public final class Observer {
     ///   leader, an observation takes at most three timeouts plus the disk inspection.
     public ClusterView observe(ClusterSpec spec, ExpectedOwner owner, Duration deadline)
             throws InterruptedException {
-        var seen = fanOut.ask(spec.hosts(), host -> look(host, owner, deadline));
+        var seen = fanOut.map(spec.hosts(), host -> observeHost(host, owner, deadline));
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
-        var allRead = seen.stream().allMatch(look -> look.at().reachable());
-        var looks = seen.stream().map(look -> look.with(toldApart(look.at(), allRead))).toList();
-        var membership = membership(looks.stream().map(Look::at).toList(), deadline);
+        var allRead = seen.stream().allMatch(observeHost -> observeHost.host().reachable());
+        var looks =
+                seen.stream()
+                        .map(observeHost ->
+                                observeHost.with(checkClusterId(observeHost.host(), allRead)))
+                        .toList();
+        var membership = membership(looks.stream().map(Inspection::host).toList(), deadline);
         return new ClusterView(
                 clock.instant(), membership, new IdentityConflicts(looks, membership).resolved());
     }
@@ -99,7 +103,7 @@ public final class Observer {
     /// relies on the other hosts' records. If those are unreachable, the response is discarded.
     ///
     /// @param allRead whether all hosts were inspected
-    private HostView toldApart(HostView at, boolean allRead) {
+    private HostView checkClusterId(HostView at, boolean allRead) {
         var ours = clusterId;
         if (at.answered().isEmpty()) {
             return at;
@@ -108,36 +112,36 @@ public final class Observer {
         if (ours.isPresent()) {
             return ours.get() == cluster
                     ? at
-                    : at.answering(new ForeignCluster(cluster, ours.get()));
+                    : at.withProbe(new ForeignCluster(cluster, ours.get()));
         }
         return allRead || at.identity().filter(DataOwner::ours).isPresent()
                 ? at
-                : at.answering(
+                : at.withProbe(
                         new NoResponse(
                                 "cannot identify the responding etcd while a host is unreachable"));
     }
 
-    private Look look(HostSpec host, ExpectedOwner owner, Duration deadline) {
+    private Inspection observeHost(HostSpec host, ExpectedOwner owner, Duration deadline) {
         try {
             return inspect(host, owner, deadline);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-            return new Look(
-                    notSeen(host, Data.NONE, Optional.empty(), new NoResponse("interrupted")));
+            return new Inspection(
+                    uninspected(host, Data.NONE, Optional.empty(), new NoResponse("interrupted")));
         }
     }
 
-    private Look inspect(HostSpec host, ExpectedOwner owner, Duration deadline)
+    private Inspection inspect(HostSpec host, ExpectedOwner owner, Duration deadline)
             throws InterruptedException {
         try {
             var facts = hosts.inspect(host, INSPECTION_MAX);
             if (facts.isEmpty()) {
-                return new Look(
-                        notSeen(
+                return new Inspection(
+                        uninspected(
                                 host,
                                 Data.UNREADABLE,
                                 Optional.empty(),
-                                askUnseen(host, deadline)));
+                                probeUninspected(host, deadline)));
             }
             var expected = facts.get().identity().flatMap(IdentityRecord::clusterId);
             facts.get()
@@ -145,20 +149,26 @@ public final class Observer {
                     .filter(record -> record.clusterUid().equals(owner.clusterUid()))
                     .flatMap(IdentityRecord::clusterId)
                     .ifPresent(id -> clusterId = Optional.of(id));
-            return new Look(
-                    view(host, owner, facts.get(), ask(host, expected, deadline)),
-                    writerUnlikeRecord(owner, facts.get()));
+            return new Inspection(
+                    view(host, owner, facts.get(), probe(host, expected, deadline)),
+                    conflictingWriter(owner, facts.get()));
         } catch (ConnectException unreachable) {
             var why = String.valueOf(unreachable.getMessage());
-            return new Look(notSeen(host, Data.NONE, Optional.of(why), askUnseen(host, deadline)));
+            return new Inspection(
+                    uninspected(
+                            host, Data.NONE, Optional.of(why), probeUninspected(host, deadline)));
         } catch (IOException unreadable) {
-            var why = told(host, unreadable);
-            return new Look(
-                    notSeen(host, Data.UNREADABLE, Optional.of(why), askUnseen(host, deadline)));
+            var why = describe(host, unreadable);
+            return new Inspection(
+                    uninspected(
+                            host,
+                            Data.UNREADABLE,
+                            Optional.of(why),
+                            probeUninspected(host, deadline)));
         }
     }
 
-    private Optional<MemberId> writerUnlikeRecord(ExpectedOwner owner, HostFacts facts) {
+    private Optional<MemberId> conflictingWriter(ExpectedOwner owner, HostFacts facts) {
         var record =
                 facts.identity().filter(found -> found.clusterUid().equals(owner.clusterUid()));
         var cluster = record.flatMap(IdentityRecord::clusterId).or(() -> clusterId);
@@ -170,7 +180,7 @@ public final class Observer {
                                 .filter(writer -> !writer.equals(id)));
     }
 
-    private static HostView notSeen(
+    private static HostView uninspected(
             HostSpec host, Data data, Optional<String> why, ProbeResult answer) {
         return new HostView(
                 host,
@@ -178,12 +188,12 @@ public final class Observer {
                 Optional.empty(),
                 Optional.empty(),
                 data,
-                why.map(text -> new Trouble(false, false, text)),
+                why.map(text -> new ExitCause(false, false, text)),
                 answer);
     }
 
     /// Describes a read error. Some exceptions omit the cause or the path from their message.
-    private static String told(HostSpec host, IOException unreadable) {
+    private static String describe(HostSpec host, IOException unreadable) {
         return switch (unreadable) {
             case AccessDeniedException denied -> denied.getFile() + ": permission denied";
             case FileSystemException file -> String.valueOf(file.getMessage());
@@ -193,14 +203,15 @@ public final class Observer {
 
     /// Probes a host that could not be inspected. Its member may be healthy despite a slow disk or
     /// unreadable files.
-    private ProbeResult askUnseen(HostSpec host, Duration deadline) throws InterruptedException {
+    private ProbeResult probeUninspected(HostSpec host, Duration deadline)
+            throws InterruptedException {
         var expected = clusterId;
         return expected.isPresent()
-                ? ask(host, expected, deadline)
+                ? probe(host, expected, deadline)
                 : new NoResponse("cannot identify the member because its host cannot be inspected");
     }
 
-    private ProbeResult ask(HostSpec host, Optional<Long> expected, Duration deadline)
+    private ProbeResult probe(HostSpec host, Optional<Long> expected, Duration deadline)
             throws InterruptedException {
         var probe = etcd.probe(endpoint(host), deadline);
         if (probe.status().isEmpty()) {
@@ -243,7 +254,7 @@ public final class Observer {
                 data(facts.data()),
                 trouble(facts),
                 answer,
-                new Signs(
+                new Diagnostics(
                         facts.logEnd(),
                         facts.otherVolume(),
                         identity.filter(DataOwner::ours)
@@ -274,7 +285,7 @@ public final class Observer {
 
     /// Returns the cause of the member's exit; being stopped or killed does not count. If the
     /// member has never started, the log is its predecessor's and is ignored.
-    private static Optional<Trouble> trouble(HostFacts facts) {
+    private static Optional<ExitCause> trouble(HostFacts facts) {
         var failure = facts.failure();
         var begun =
                 facts.identity()
@@ -289,11 +300,11 @@ public final class Observer {
         }
         return switch (failure.cause()) {
             case NONE -> Optional.empty();
-            case CORRUPT -> Optional.of(new Trouble(true, false, text(failure)));
+            case CORRUPT -> Optional.of(new ExitCause(true, false, text(failure)));
             // etcd reads its flags and files and opens its ports before it opens its data
             // (server/embed/etcd.go, StartEtcd).
             case PORT_TAKEN, TLS_FILES, CONFIG ->
-                    Optional.of(new Trouble(false, true, text(failure)));
+                    Optional.of(new ExitCause(false, true, text(failure)));
             case REMOVED,
                     DISK_FULL,
                     PERMISSION,
@@ -301,7 +312,7 @@ public final class Observer {
                     PEERS_UNREACHABLE,
                     REFUSED,
                     UNKNOWN ->
-                    Optional.of(new Trouble(false, false, text(failure)));
+                    Optional.of(new ExitCause(false, false, text(failure)));
         };
     }
 
@@ -331,7 +342,7 @@ public final class Observer {
         return switch (record) {
             case MemberRecord.Absent _ -> Optional.empty();
             case MemberRecord.Present(var found) -> Optional.of(identity(owner, found));
-            case MemberRecord.Damaged(var problem) ->
+            case MemberRecord.Corrupt(var problem) ->
                     Optional.of(DataOwner.foreign("an unreadable identity record: " + problem));
             case MemberRecord.Newer(var format) ->
                     Optional.of(
@@ -381,7 +392,7 @@ public final class Observer {
         for (var at : responding) {
             var confirmed = at.answered().map(Answered::linearizable).orElse(false);
             try {
-                var list = etcd.members(endpoint(at.host()), confirmed, deadline);
+                var list = etcd.members(endpoint(at.spec()), confirmed, deadline);
                 return Optional.of(
                         membership(list, confirmed ? split(at, list, responding, deadline) : ""));
             } catch (EtcdException silent) {
@@ -406,12 +417,12 @@ public final class Observer {
                 continue;
             }
             try {
-                var other = etcd.members(endpoint(at.host()), true, deadline);
+                var other = etcd.members(endpoint(at.spec()), true, deadline);
                 // A membership change between the two requests is not a split.
                 if (!ids(other).equals(ids(list))
-                        && !ids(etcd.members(endpoint(first.host()), true, deadline))
+                        && !ids(etcd.members(endpoint(first.spec()), true, deadline))
                                 .equals(ids(other))) {
-                    return "%s; %s".formatted(told(first, list), told(at, other));
+                    return "%s; %s".formatted(describe(first, list), describe(at, other));
                 }
             } catch (EtcdException silent) {
                 LOG.debug("cannot get the member list from {}", at.name(), silent);
@@ -424,7 +435,7 @@ public final class Observer {
         return list.members().stream().map(EtcdMember::id).collect(Collectors.toSet());
     }
 
-    private static String told(HostView at, MemberList list) {
+    private static String describe(HostView at, MemberList list) {
         return "%s lists the members %s"
                 .formatted(
                         at.identity().map(DataOwner::member).orElse(at.name()),

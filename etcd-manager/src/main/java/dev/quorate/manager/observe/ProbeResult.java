@@ -15,7 +15,7 @@ public sealed interface ProbeResult {
     /// @param clusterId the ID of that cluster
     /// @param expected the ID of the observed cluster
     record ForeignCluster(long clusterId, long expected) implements ProbeResult {
-        public String told() {
+        public String describe() {
             return "its endpoint belongs to cluster %016x, expected %016x"
                     .formatted(clusterId, expected);
         }

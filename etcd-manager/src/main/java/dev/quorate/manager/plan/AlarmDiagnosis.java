@@ -15,7 +15,7 @@ import java.util.TreeMap;
 record AlarmDiagnosis(PlanContext context) {
     private static final String NOSPACE = "NOSPACE";
     private static final String CORRUPT = "CORRUPT";
-    private static final String CHECKED = "etcd rejects writes (CORRUPT alarm):";
+    private static final String CORRUPT_PREFIX = "etcd rejects writes (CORRUPT alarm):";
 
     List<Refuse> concerns() {
         var concerns = new ArrayList<Refuse>();
@@ -27,7 +27,7 @@ record AlarmDiagnosis(PlanContext context) {
         var full = alarms.remove(NOSPACE);
         if (full != null) {
             var members = members(full);
-            concerns.add(members.isEmpty() ? outlasting(NOSPACE) : noSpace(members));
+            concerns.add(members.isEmpty() ? ofRemovedMember(NOSPACE) : noSpace(members));
         }
         if (!alarms.isEmpty()) {
             concerns.add(
@@ -48,7 +48,7 @@ record AlarmDiagnosis(PlanContext context) {
     }
 
     /// Explains an alarm of a removed member. Removing a member does not disarm its alarms.
-    private Refuse outlasting(String alarm) {
+    private Refuse ofRemovedMember(String alarm) {
         return new Refuse(
                 ErrorCode.valueOf(alarm),
                 "etcd rejects writes: the %s alarm of a removed member is still active"
@@ -61,10 +61,10 @@ record AlarmDiagnosis(PlanContext context) {
     /// differs from a quorum's. It names no member if no quorum agrees, and never names one in 3.5.
     private Refuse corrupt(Set<MemberId> raisedBy) {
         if (raisedBy.contains(MemberId.NONE)) {
-            return unclear("the members' data differs");
+            return ambiguous("the members' data differs");
         }
         var members = members(raisedBy);
-        return members.isEmpty() ? outlasting(CORRUPT) : corrupt(members);
+        return members.isEmpty() ? ofRemovedMember(CORRUPT) : corrupt(members);
     }
 
     private Refuse corrupt(List<String> members) {
@@ -82,18 +82,19 @@ record AlarmDiagnosis(PlanContext context) {
         return clear
                 ? new Refuse(
                         ErrorCode.CORRUPT,
-                        "%s %s; the other %d members agree".formatted(CHECKED, finding, others),
+                        "%s %s; the other %d members agree"
+                                .formatted(CORRUPT_PREFIX, finding, others),
                         "quorate member replace %s -c %s\nquorate etcdctl -c %s -- alarm disarm"
                                 .formatted(members.getFirst(), name, name))
-                : unclear(finding);
+                : ambiguous(finding);
     }
 
-    private Refuse unclear(String finding) {
+    private Refuse ambiguous(String finding) {
         var name = context.spec().name();
         return new Refuse(
                 ErrorCode.CORRUPT,
                 "%s %s; the correct copy is unknown, so no member is replaced"
-                        .formatted(CHECKED, finding),
+                        .formatted(CORRUPT_PREFIX, finding),
                 "quorate etcdctl -c %1$s -- endpoint hashkv --cluster  # compare the members first\nquorate etcdctl -c %1$s -- alarm disarm  # if a majority agrees, after replacing the others\n%2$s  # if no majority agrees"
                         .formatted(name, context.restoreCommand()));
     }

@@ -61,13 +61,13 @@ final class BootstrapPlanner {
             }
         }
         for (var placement : placements) {
-            var next = permit(placement);
+            var next = prepareHost(placement);
             if (next.isPresent()) {
                 return next.get();
             }
         }
         for (var placement : placements) {
-            var next = place(placement);
+            var next = installData(placement);
             if (next.isPresent()) {
                 return next.get();
             }
@@ -82,11 +82,11 @@ final class BootstrapPlanner {
             return context.waitFor(
                     "waiting for %s to form a cluster"
                             .formatted(Text.count(placements.size(), "member")),
-                    PlanContext.PATIENCE,
+                    PlanContext.TIMEOUT,
                     notAssembled());
         }
         for (var placement : placements) {
-            var next = latch(placement);
+            var next = recordId(placement);
             if (next.isPresent()) {
                 return next.get();
             }
@@ -106,17 +106,18 @@ final class BootstrapPlanner {
         var host = hostOf(placement);
         var hostName = placement.host();
         if (!host.reachable()) {
-            return Optional.of(context.unseen(host, "cannot confirm that host %s is empty"));
+            return Optional.of(
+                    context.inspectionFailed(host, "cannot confirm that host %s is empty"));
         }
         var identity = host.identity();
         if (identity.isEmpty() && (host.data() != Data.NONE || host.running())) {
             return Optional.of(
                     occupied(host, "data or a running process without an identity record"));
         }
-        if (identity.isPresent() && !ofThisFounding(identity.get())) {
+        if (identity.isPresent() && !ofThisIncarnation(identity.get())) {
             return Optional.of(occupied(host, identity.get().owner()));
         }
-        if (served() && !hasItsData(host)) {
+        if (hasServedClients() && !hasItsData(host)) {
             return Optional.of(
                     new Refuse(
                             ErrorCode.DATA_LOST,
@@ -125,7 +126,7 @@ final class BootstrapPlanner {
                             "quorate member replace %1$s -c %2$s  # then run the same command again\nquorate cluster destroy %2$s  # to start over if there is no quorum"
                                     .formatted(placement.member(), context.spec().name())));
         }
-        if (permitUsedUp(host) && !neverBegan(host)) {
+        if (permitUsedUp(host) && !exitedBeforeData(host)) {
             return Optional.of(
                     new Refuse(
                             ErrorCode.FIRST_START_LOST,
@@ -137,16 +138,16 @@ final class BootstrapPlanner {
         return Optional.empty();
     }
 
-    private boolean ofThisFounding(DataOwner identity) {
+    private boolean ofThisIncarnation(DataOwner identity) {
         return identity.ours() && identity.incarnation().equals(incarnation);
     }
 
     /// Returns whether clients may have written to the cluster, in which case no member may start
     /// empty again. The first member ID is recorded only after all members are healthy.
-    private boolean served() {
+    private boolean hasServedClients() {
         return placements.stream()
                 .flatMap(placement -> hostOf(placement).identity().stream())
-                .anyMatch(record -> ofThisFounding(record) && record.stage() == Stage.JOINED);
+                .anyMatch(record -> ofThisIncarnation(record) && record.stage() == Stage.JOINED);
     }
 
     private static boolean hasItsData(HostView host) {
@@ -165,16 +166,16 @@ final class BootstrapPlanner {
 
     /// Returns whether etcd's log shows that it exited before opening its data directory, so that
     /// no data was lost.
-    private static boolean neverBegan(HostView host) {
+    private static boolean exitedBeforeData(HostView host) {
         return host.data() == Data.NONE
-                && host.trouble().map(HostView.Trouble::beforeData).orElse(false);
+                && host.exitCause().map(HostView.ExitCause::beforeData).orElse(false);
     }
 
     private Decision occupied(HostView host, String owner) {
         return new Refuse(
                 ErrorCode.HOST_OCCUPIED,
                 "cannot use %s on host %s: it contains %s"
-                        .formatted(host.host().dataDir(), host.name(), owner),
+                        .formatted(host.spec().dataDir(), host.name(), owner),
                 "choose another data directory or host in a spec file\n"
                         + (restored
                                 ? "run the same restore again with -f FILE"
@@ -182,9 +183,9 @@ final class BootstrapPlanner {
                                         .formatted(context.spec().name())));
     }
 
-    private Optional<Decision> permit(Placement placement) {
+    private Optional<Decision> prepareHost(Placement placement) {
         var host = hostOf(placement);
-        if (host.identity().isEmpty() || (permitUsedUp(host) && neverBegan(host))) {
+        if (host.identity().isEmpty() || (permitUsedUp(host) && exitedBeforeData(host))) {
             // Check before preparing the host again, which would hide the cause of the exit.
             var loop = context.crashLoop(host);
             if (loop.isPresent()) {
@@ -200,8 +201,8 @@ final class BootstrapPlanner {
                                     incarnation,
                                     Optional.empty());
             return Optional.of(
-                    context.gate()
-                            .pass(
+                    context.guard()
+                            .check(
                                     step,
                                     host.identity().isEmpty()
                                             ? "the host is empty"
@@ -211,11 +212,11 @@ final class BootstrapPlanner {
         return Optional.empty();
     }
 
-    private Optional<Decision> place(Placement placement) {
+    private Optional<Decision> installData(Placement placement) {
         if (restored && hostOf(placement).data() == Data.NONE) {
             return Optional.of(
-                    context.gate()
-                            .pass(
+                    context.guard()
+                            .check(
                                     new InstallRestoredData(
                                             placement.host(), placement.member(), incarnation),
                                     "the host is prepared"));
@@ -237,8 +238,8 @@ final class BootstrapPlanner {
             return Optional.of(loop.get());
         }
         return Optional.of(
-                context.gate()
-                        .pass(
+                context.guard()
+                        .check(
                                 new StartMember(
                                         placement.host(),
                                         placement.member(),
@@ -248,7 +249,7 @@ final class BootstrapPlanner {
 
     private List<Peer> peers() {
         return placements.stream()
-                .map(placement -> new Peer(placement.member(), hostOf(placement).host().peerUrl()))
+                .map(placement -> new Peer(placement.member(), hostOf(placement).spec().peerUrl()))
                 .toList();
     }
 
@@ -270,7 +271,7 @@ final class BootstrapPlanner {
                                 .flatMap(status -> list.get().member(status.member()))
                                 .filter(member ->
                                         member.peerUrls()
-                                                .contains(hostOf(placement).host().peerUrl()))
+                                                .contains(hostOf(placement).spec().peerUrl()))
                                 .isPresent());
     }
 
@@ -287,7 +288,7 @@ final class BootstrapPlanner {
         return new Refuse(
                 ErrorCode.BOOTSTRAP_TIMEOUT,
                 "members are not healthy after %s: %s"
-                        .formatted(Text.duration(PlanContext.PATIENCE), String.join(", ", silent)),
+                        .formatted(Text.duration(PlanContext.TIMEOUT), String.join(", ", silent)),
                 "quorate member logs %s -c %s"
                         .formatted(
                                 silent.isEmpty()
@@ -296,7 +297,7 @@ final class BootstrapPlanner {
                                 context.spec().name()));
     }
 
-    private Optional<Decision> latch(Placement placement) {
+    private Optional<Decision> recordId(Placement placement) {
         var host = hostOf(placement);
         var identity = host.identity().orElseThrow();
         if (identity.stage() == Stage.JOINED) {
@@ -304,8 +305,8 @@ final class BootstrapPlanner {
         }
         var status = host.answered().orElseThrow();
         return Optional.of(
-                context.gate()
-                        .pass(
+                context.guard()
+                        .check(
                                 new RecordMemberId(
                                         placement.host(),
                                         placement.member(),

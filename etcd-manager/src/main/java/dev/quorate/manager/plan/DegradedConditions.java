@@ -32,7 +32,7 @@ record DegradedConditions(PlanContext context) {
 
     Optional<Decision> ofVoter(MemberView seen) {
         return switch (seen.state()) {
-            case UNRESPONSIVE -> Optional.of(silent(seen));
+            case UNRESPONSIVE -> Optional.of(unresponsive(seen));
             case UNKNOWN ->
                     seen.host().map(HostView::reachable).orElse(true)
                             ? Optional.of(unexplained(seen))
@@ -42,8 +42,8 @@ record DegradedConditions(PlanContext context) {
             case HEALTHY ->
                     seen.host()
                             .flatMap(host ->
-                                    unseen(host)
-                                            ? Optional.of(unseen(seen, host))
+                                    inspectionFailed(host)
+                                            ? Optional.of(inspectionFailed(seen, host))
                                             : unrecorded(seen, host)
                                                     ? Optional.of(unrecorded(seen))
                                                     : Optional.empty());
@@ -64,8 +64,8 @@ record DegradedConditions(PlanContext context) {
 
     /// Returns whether inspection failed with an error. An occasional slow disk is not reported
     /// while the member is healthy.
-    private static boolean unseen(HostView host) {
-        return !host.reachable() && host.trouble().isPresent();
+    private static boolean inspectionFailed(HostView host) {
+        return !host.reachable() && host.exitCause().isPresent();
     }
 
     private static boolean unrecorded(MemberView seen, HostView host) {
@@ -85,21 +85,21 @@ record DegradedConditions(PlanContext context) {
                         .formatted(seen.member().label(), context.spec().name()));
     }
 
-    private Refuse unseen(MemberView seen, HostView host) {
+    private Refuse inspectionFailed(MemberView seen, HostView host) {
         return new Refuse(
                 ErrorCode.HOST_INSPECTION_FAILED,
                 "%s is healthy, but Quorate cannot restart it if it exits: %s"
-                        .formatted(seen.member().label(), host.whyUnseen()),
-                context.letItBeRead(host));
+                        .formatted(seen.member().label(), host.inspectionError()),
+                context.inspectionRemedy(host));
     }
 
-    private Decision silent(MemberView seen) {
+    private Decision unresponsive(MemberView seen) {
         var member = seen.member().label();
         var copy =
                 seen.host()
                         .filter(HostView::running)
-                        .flatMap(HostView::trouble)
-                        .filter(HostView.Trouble::corrupt);
+                        .flatMap(HostView::exitCause)
+                        .filter(HostView.ExitCause::corrupt);
         if (copy.isPresent()) {
             return new Refuse(
                     ErrorCode.DUPLICATE_MEMBER,
@@ -109,11 +109,13 @@ record DegradedConditions(PlanContext context) {
                             .formatted(member, context.spec().name()));
         }
         var lasting =
-                context.history().vigil().lasting(seen.member().id(), MemberCondition.Kind.SILENT);
-        if (lasting.compareTo(PlanContext.PATIENCE) < 0) {
+                context.history()
+                        .remediation()
+                        .durationOf(seen.member().id(), MemberCondition.Kind.UNRESPONSIVE);
+        if (lasting.compareTo(PlanContext.TIMEOUT) < 0) {
             return new Wait(
                     "waiting for %s to become healthy".formatted(member),
-                    context.now().plus(PlanContext.PATIENCE).minus(lasting));
+                    context.now().plus(PlanContext.TIMEOUT).minus(lasting));
         }
         return new Refuse(
                 ErrorCode.NOT_SERVING,
@@ -122,15 +124,15 @@ record DegradedConditions(PlanContext context) {
                                 member,
                                 seen.host()
                                         .filter(HostView::unreadable)
-                                        .map(host -> "is unresponsive: " + host.whyUnseen())
+                                        .map(host -> "is unresponsive: " + host.inspectionError())
                                         .orElse("is running but unresponsive"),
                                 seen.host()
-                                        .flatMap(HostView::stranger)
-                                        .map(other -> ": " + other.told())
+                                        .flatMap(HostView::foreignCluster)
+                                        .map(other -> ": " + other.describe())
                                         .orElse("")),
                 seen.host()
                         .filter(HostView::unreadable)
-                        .map(host -> context.letItBeRead(host) + ifItsDiskIsLost(member))
+                        .map(host -> context.inspectionRemedy(host) + lostDiskRemedy(member))
                         .orElse(
                                 "quorate member logs %s -c %s"
                                         .formatted(member, context.spec().name())));
@@ -138,7 +140,7 @@ record DegradedConditions(PlanContext context) {
 
     /// Returns the remedy for a failed disk, which Quorate cannot distinguish from a slow or
     /// inaccessible one. The member's log is on the same disk, so reading it is not suggested.
-    private String ifItsDiskIsLost(String member) {
+    private String lostDiskRemedy(String member) {
         return "\nquorate member replace %s -c %s  # if the disk is lost"
                 .formatted(member, context.spec().name());
     }
@@ -146,7 +148,7 @@ record DegradedConditions(PlanContext context) {
     private Refuse unexplained(MemberView seen) {
         var member = seen.member().label();
         var name = context.spec().name();
-        var elsewhere = seen.host().map(host -> host.signs().otherVolume()).orElse("");
+        var elsewhere = seen.host().map(host -> host.diagnostics().otherVolume()).orElse("");
         if (!elsewhere.isEmpty()) {
             return new Refuse(
                     ErrorCode.VOLUME_MISSING,
@@ -164,12 +166,12 @@ record DegradedConditions(PlanContext context) {
                                                 "host %s does not have its data%s"
                                                         .formatted(host.name(), owner(host)))
                                         .orElse("no host in the spec has its peer URL")),
-                whereItWas(seen)
-                        .map(context::ifItBelongsOn)
+                previousHost(seen)
+                        .map(context::peerUrlRemedy)
                         .orElse("quorate cluster status -c " + name));
     }
 
-    private Optional<HostView> whereItWas(MemberView seen) {
+    private Optional<HostView> previousHost(MemberView seen) {
         return seen.host().isPresent()
                 ? Optional.empty()
                 : context.view().hosts().stream()
@@ -183,7 +185,7 @@ record DegradedConditions(PlanContext context) {
 
     private static String owner(HostView host) {
         return host.identity()
-                .filter(DataOwner::ofOthers)
+                .filter(DataOwner::isForeign)
                 .map(identity -> ": found " + identity.owner())
                 .orElse("");
     }
@@ -227,8 +229,8 @@ record DegradedConditions(PlanContext context) {
                         : "%s is a voter but has never been started".formatted(member),
                 unreadable
                         ? "chown -R USER %s  # USER runs etcd"
-                                        .formatted(seen.host().orElseThrow().host().dataDir())
-                                + ifItsDiskIsLost(member)
+                                        .formatted(seen.host().orElseThrow().spec().dataDir())
+                                + lostDiskRemedy(member)
                         : "quorate member remove %s -c %s  # unless you start it yourself"
                                 .formatted(member, context.spec().name()));
     }
@@ -263,7 +265,7 @@ record DegradedConditions(PlanContext context) {
                 .ifPresent(version ->
                         differences.add(
                                 "etcd version is %s, expected %s".formatted(version, wanted)));
-        differences.addAll(host.signs().drift());
+        differences.addAll(host.diagnostics().drift());
         if (differences.isEmpty()) {
             return Optional.empty();
         }
@@ -273,7 +275,7 @@ record DegradedConditions(PlanContext context) {
                         ErrorCode.DRIFT,
                         "%s differs from the spec: %s"
                                 .formatted(member, String.join("; ", differences)),
-                        otherEtcdWritten()
+                        versionChangeRemedy()
                                 .orElse(
                                         "quorate member restart %s -c %s  # or change the spec to match"
                                                 .formatted(member, context.spec().name()))));
@@ -281,7 +283,7 @@ record DegradedConditions(PlanContext context) {
 
     /// Returns the remedy for a changed version in the spec, which is assumed if no member runs
     /// that version.
-    private Optional<String> otherEtcdWritten() {
+    private Optional<String> versionChangeRemedy() {
         var wanted = context.spec().version().toString();
         var run =
                 context.view().voters().stream()

@@ -30,36 +30,36 @@ import java.util.Optional;
 /// abandoned learner blocks all later additions.
 record LearnerPlanner(PlanContext context) {
     /// The time a new member needs to open a small database and start serving.
-    private static final Duration SOON = Duration.ofSeconds(1);
+    private static final Duration STARTUP_TIME = Duration.ofSeconds(1);
 
     Optional<Decision> decide() {
-        return context.view().learners().stream().findFirst().map(this::careFor);
+        return context.view().learners().stream().findFirst().map(this::plan);
     }
 
-    private Decision careFor(MemberView learner) {
+    private Decision plan(MemberView learner) {
         if (context.operation().intent() instanceof Remove(var target)
                 && target.equals(learner.member().id())) {
-            return takeBack(learner, "requested by the operator");
+            return remove(learner, "requested by the operator");
         }
-        var join = context.history().explaining(learner.member());
-        if (context.operation().intent() instanceof Repair && (join.isEmpty() || !wanted())) {
-            return straySeenUnasked(learner);
+        var join = context.history().joinOf(learner.member());
+        if (context.operation().intent() instanceof Repair && (join.isEmpty() || !voterNeeded())) {
+            return unexpectedDuringRepair(learner);
         }
-        if (join.isEmpty() && !promotedByName(learner)) {
-            return stray(learner);
+        if (join.isEmpty() && !promotionRequested(learner)) {
+            return unexpected(learner);
         }
         var voters = context.view().voters().size();
-        if (voters > context.spec().members() && !promotedByName(learner)) {
-            return takeBack(learner, context.voterCounts());
+        if (voters > context.spec().members() && !promotionRequested(learner)) {
+            return remove(learner, context.voterCounts());
         }
         return switch (learner.state()) {
-            case UNSTARTED -> begin(learner, join);
+            case UNSTARTED -> start(learner, join);
             case CRASHED -> restart(learner);
-            case LOST, CORRUPT -> takeBack(learner, "its data was lost before promotion");
+            case LOST, CORRUPT -> remove(learner, "its data was lost before promotion");
             case LEARNING, HEALTHY -> promote(learner);
-            case UNRESPONSIVE -> beginAnew(learner).orElseGet(() -> await(learner));
+            case UNRESPONSIVE -> restartIfStuck(learner).orElseGet(() -> await(learner));
             case UNKNOWN ->
-                    promotedByName(learner) && learner.answered().isPresent()
+                    promotionRequested(learner) && learner.answered().isPresent()
                             ? promote(learner)
                             : await(learner);
         };
@@ -70,20 +70,20 @@ record LearnerPlanner(PlanContext context) {
     /// snapshot, the learner never receives it and waits 7s (`publishV3` and `ReqTimeout` in
     /// `server/etcdserver`, 3.4 to 3.7). After a restart with the transferred data, it serves
     /// immediately.
-    private Optional<Decision> beginAnew(MemberView learner) {
+    private Optional<Decision> restartIfStuck(MemberView learner) {
         return learner.host()
-                .filter(host -> waitsInVain(learner, host))
+                .filter(host -> missedPublish(learner, host))
                 .map(host ->
-                        context.gate()
-                                .pass(
+                        context.guard()
+                                .check(
                                         new StopMember(host.name(), PlanContext.memberOf(host)),
                                         "the learner has its data but missed its own publish entry;"
                                                 + " a restart is faster than etcd's retry"));
     }
 
-    private boolean waitsInVain(MemberView learner, HostView host) {
+    private boolean missedPublish(MemberView learner, HostView host) {
         var operation = context.operation();
-        var soon = operation.lastEffectAt().plus(SOON).plus(context.transferTime());
+        var soon = operation.lastEffectAt().plus(STARTUP_TIME).plus(context.transferTime());
         return !learner.member().name().isEmpty()
                 && host.identity()
                         .filter(record -> record.stage() == DataOwner.Stage.STARTED)
@@ -95,25 +95,25 @@ record LearnerPlanner(PlanContext context) {
 
     /// Returns whether a voter is missing, or a lost voter is waiting for its replacement to be
     /// added first.
-    private boolean wanted() {
+    private boolean voterNeeded() {
         var voters = context.view().voters();
         return voters.size() < context.spec().members()
                 || (voters.size() == context.spec().members()
-                        && voters.stream().anyMatch(voter -> !voter.mayServeAgain()));
+                        && voters.stream().anyMatch(voter -> !voter.canRecover()));
     }
 
     /// Handles an unexpected learner during automatic repair. A learner that never started may come
     /// from a delayed request, and is removed after a timeout that gives an operator time to start
     /// it. A running learner is left to the operator.
-    private Decision straySeenUnasked(MemberView learner) {
+    private Decision unexpectedDuringRepair(MemberView learner) {
         if (mayHaveStarted(learner)) {
-            return stray(learner);
+            return unexpected(learner);
         }
-        var timeout = context.transferPatience();
-        var condition = context.history().vigil().ailments().get(learner.member().id());
-        var seen = condition == null ? Duration.ZERO : condition.lasting();
+        var timeout = context.transferTimeout();
+        var condition = context.history().remediation().conditions().get(learner.member().id());
+        var seen = condition == null ? Duration.ZERO : condition.duration();
         if (seen.compareTo(timeout) >= 0) {
-            return takeBack(learner, "it is not expected and was never started");
+            return remove(learner, "it is not expected and was never started");
         }
         return new Wait(
                 "unexpected learner %s (%s) will be removed unless it starts"
@@ -133,19 +133,20 @@ record LearnerPlanner(PlanContext context) {
                 || learner.host()
                         .filter(host ->
                                 host.running()
-                                        || (host.data() != Data.NONE && !left(host, learner)))
+                                        || (host.data() != Data.NONE
+                                                && !hasPreviousMembersData(host, learner)))
                         .isPresent();
     }
 
     /// Returns whether the host's data belongs to a previous member.
-    private static boolean left(HostView host, MemberView learner) {
+    private static boolean hasPreviousMembersData(HostView host, MemberView learner) {
         return host.identity()
                 .flatMap(DataOwner::id)
                 .filter(id -> !id.equals(learner.member().id()))
                 .isPresent();
     }
 
-    private boolean promotedByName(MemberView learner) {
+    private boolean promotionRequested(MemberView learner) {
         return context.operation().intent() instanceof Promote(var id)
                 && id.equals(learner.member().id());
     }
@@ -153,7 +154,7 @@ record LearnerPlanner(PlanContext context) {
     /// Reports a learner that the journal does not explain. etcd's membership calls have no fencing
     /// token, so a delayed call can arrive after another manager has finished. Such a learner is
     /// never promoted automatically.
-    private Decision stray(MemberView learner) {
+    private Decision unexpected(MemberView learner) {
         return new Refuse(
                 ErrorCode.STRAY_LEARNER,
                 "learner %s (%s) was not added by this Quorate instance"
@@ -164,27 +165,27 @@ record LearnerPlanner(PlanContext context) {
                         .formatted(learner.member().id(), context.spec().name()));
     }
 
-    private Decision begin(MemberView learner, Optional<Join> join) {
+    private Decision start(MemberView learner, Optional<Join> join) {
         var host = learner.host();
         if (host.isEmpty() || join.isEmpty()) {
             return await(learner);
         }
-        var hostName = host.get().host().name();
+        var hostName = host.get().spec().name();
         var member = join.get().member();
         if (host.get().identity().filter(this::permitted).isEmpty()) {
             return host.get().vacant()
-                    ? context.gate()
-                            .pass(
+                    ? context.guard()
+                            .check(
                                     new PrepareHost(
                                             hostName,
                                             member,
                                             context.history().incarnation(),
                                             Optional.of(learner.member().id())),
                                     "the host is empty")
-                    : takeBack(learner, "host %s is not empty".formatted(hostName));
+                    : remove(learner, "host %s is not empty".formatted(hostName));
         }
-        return context.gate()
-                .pass(
+        return context.guard()
+                .check(
                         new StartMember(
                                 hostName, member, new StartMode.Join(peers(learner, member))),
                         "a learner does not count toward quorum");
@@ -208,17 +209,17 @@ record LearnerPlanner(PlanContext context) {
     private Decision restart(MemberView learner) {
         var host = learner.host().orElseThrow();
         if (host.identity().filter(this::permitted).isPresent()) {
-            return takeBack(
+            return remove(
                     learner, "host %s has data from a previous member".formatted(host.name()));
         }
         var decision = context.resume(host, "the learner's process exited");
         return decision instanceof Refuse
-                ? takeBack(
+                ? remove(
                         learner,
                         "it keeps exiting%s"
                                 .formatted(
-                                        host.trouble()
-                                                .map(HostView.Trouble::text)
+                                        host.exitCause()
+                                                .map(HostView.ExitCause::text)
                                                 .map(text -> ": " + text)
                                                 .orElse("")))
                 : decision;
@@ -228,22 +229,22 @@ record LearnerPlanner(PlanContext context) {
         if (!learner.caughtUp(context.view().appliedIndexMax())) {
             return await(learner);
         }
-        return context.gate()
-                .pass(
+        return context.guard()
+                .check(
                         new PromoteLearner(learner.member().id(), learner.member().label()),
                         "the learner has caught up");
     }
 
     private Decision await(MemberView learner) {
-        var deadline = waitedSince(learner).plus(context.transferPatience());
+        var deadline = waitedSince(learner).plus(context.transferTimeout());
         if (context.now().isBefore(deadline)) {
             return new Wait(
                     "waiting for learner %s to catch up%s"
                             .formatted(learner.member().label(), progress(learner)),
                     deadline);
         }
-        return takeBack(
-                learner, "it did not catch up within " + Text.duration(context.transferPatience()));
+        return remove(
+                learner, "it did not catch up within " + Text.duration(context.transferTimeout()));
     }
 
     /// Returns the start of the wait: the last step of the operation or, without one, the start of
@@ -253,8 +254,8 @@ record LearnerPlanner(PlanContext context) {
         if (!operation.id().isEmpty()) {
             return operation.lastEffectAt();
         }
-        var condition = context.history().vigil().ailments().get(learner.member().id());
-        return condition == null ? context.now() : context.now().minus(condition.lasting());
+        var condition = context.history().remediation().conditions().get(learner.member().id());
+        return condition == null ? context.now() : context.now().minus(condition.duration());
     }
 
     /// Describes the lag. It is omitted outside an operation, where a changing message would be
@@ -277,8 +278,8 @@ record LearnerPlanner(PlanContext context) {
 
     /// Removes the learner, unless an operator asked to promote it. That operator decides whether
     /// to remove it.
-    private Decision takeBack(MemberView learner, String reason) {
-        if (promotedByName(learner)) {
+    private Decision remove(MemberView learner, String reason) {
+        if (promotionRequested(learner)) {
             var id = learner.member().id();
             var name = context.spec().name();
             return new Refuse(
@@ -287,8 +288,8 @@ record LearnerPlanner(PlanContext context) {
                     "quorate cluster status -c %2$s\nquorate member remove %1$s -c %2$s  # to remove the learner"
                             .formatted(id, name));
         }
-        return context.gate()
-                .pass(
+        return context.guard()
+                .check(
                         new RemoveMember(learner.member().id(), learner.member().label()),
                         "the learner will not be promoted: " + reason);
     }

@@ -32,9 +32,9 @@ record MembershipPlanner(PlanContext context) {
 
     Optional<Decision> decide() {
         return switch (context.operation().intent()) {
-            case Replace replace -> replace(replace.victim(), replace.onto());
+            case Replace replace -> replace(replace.target(), replace.onto());
             // Remove only the named member, even if there are still too many voters.
-            case Remove remove -> remove(remove.victim()).or(() -> grow(Optional.empty()));
+            case Remove remove -> remove(remove.target()).or(() -> grow(Optional.empty()));
             case Intent.Reconcile converge -> replaceLost().or(() -> resize(converge.onto()));
             case Intent.Repair _,
                     Intent.MoveLeader _,
@@ -77,7 +77,7 @@ record MembershipPlanner(PlanContext context) {
     Decision replacing(MemberView target, Optional<String> onto, String reason) {
         var spare = onto.flatMap(context.view()::host).or(context::vacantHost);
         if (context.view().voters().size() > context.spec().members()) {
-            return takeOut(target, reason + "; its replacement is already a voter");
+            return removeVoter(target, reason + "; its replacement is already a voter");
         }
         if (spare.filter(context::free).isPresent() && canAddFirst(target)) {
             // A new member copies the leader's data, which may be the reason for this replacement.
@@ -88,12 +88,12 @@ record MembershipPlanner(PlanContext context) {
                                     "adding the replacement first preserves fault tolerance"));
         }
         return spare.or(target::host).filter(HostView::reusable).isPresent()
-                ? takeOut(target, reason)
-                : noPlaceAfter(target);
+                ? removeVoter(target, reason)
+                : noHostForReplacement(target);
     }
 
     /// Refuses a removal that would leave the cluster one voter short.
-    private Refuse noPlaceAfter(MemberView target) {
+    private Refuse noHostForReplacement(MemberView target) {
         return new Refuse(
                 ErrorCode.NO_FREE_HOST,
                 "cannot replace %s: no host is available for the new member"
@@ -118,13 +118,13 @@ record MembershipPlanner(PlanContext context) {
     /// number of voters.
     private boolean removalHelps() {
         var now = context.view().quorum();
-        return new Quorum(now.voters() - 1, now.healthy()).tolerate() > now.tolerate();
+        return new Quorum(now.voters() - 1, now.healthy()).faultTolerance() > now.faultTolerance();
     }
 
     private Optional<Decision> remove(MemberId target) {
         return context.view()
                 .member(target)
-                .map(seen -> takeOut(seen, "requested by the operator"));
+                .map(seen -> removeVoter(seen, "requested by the operator"));
     }
 
     private Optional<Decision> resize(Optional<String> onto) {
@@ -132,15 +132,15 @@ record MembershipPlanner(PlanContext context) {
         var wanted = context.spec().members();
         if (voters.size() > wanted) {
             return voters.stream()
-                    .min(leastMissed())
-                    .map(target -> takeOut(target, context.voterCounts()));
+                    .min(removalOrder())
+                    .map(target -> removeVoter(target, context.voterCounts()));
         }
         return grow(onto);
     }
 
     /// Orders voters for removal: members without a host in the spec first, then the least healthy,
     /// then followers, then the last host in the spec.
-    private Comparator<MemberView> leastMissed() {
+    private Comparator<MemberView> removalOrder() {
         var order = context.view().hosts();
         return Comparator.comparing((MemberView seen) -> seen.host().isPresent())
                 .thenComparing(seen -> seen.state(), Comparator.reverseOrder())
@@ -162,7 +162,7 @@ record MembershipPlanner(PlanContext context) {
                     context.waitFor(
                             "waiting for %s to become healthy before adding a member"
                                     .formatted(String.join(", ", unhealthy)),
-                            PlanContext.PATIENCE,
+                            PlanContext.TIMEOUT,
                             new Refuse(
                                     ErrorCode.VOTERS_DOWN,
                                     "cannot add a member while voters are unhealthy: %s"
@@ -206,9 +206,9 @@ record MembershipPlanner(PlanContext context) {
                             .formatted(JOINS_MAX, host.name()),
                     "quorate member logs %s -c %s".formatted(host.name(), context.spec().name()));
         }
-        return context.gate()
-                .pass(
-                        new AddLearner(host.name(), context.nextName(), host.host().peerUrl()),
+        return context.guard()
+                .check(
+                        new AddLearner(host.name(), context.nextName(), host.spec().peerUrl()),
                         reason);
     }
 
@@ -233,15 +233,15 @@ record MembershipPlanner(PlanContext context) {
     }
 
     /// Removes a voter, transferring leadership first if necessary.
-    private Decision takeOut(MemberView target, String reason) {
+    private Decision removeVoter(MemberView target, String reason) {
         var ahead = aheadOfQuorum(target.member().id(), target.member().label());
         if (ahead.isPresent()) {
             return ahead.get();
         }
         return context.yieldLeadership(target, reason)
                 .orElseGet(() ->
-                        context.gate()
-                                .pass(
+                        context.guard()
+                                .check(
                                         new RemoveMember(
                                                 target.member().id(), target.member().label()),
                                         reason));
@@ -249,7 +249,7 @@ record MembershipPlanner(PlanContext context) {
 
     /// Describes the remaining members' progress. The index is omitted outside an operation, where
     /// a changing message would be logged after every write.
-    private String left(long index) {
+    private String remainingProgress(long index) {
         if (index == 0) {
             return "no remaining member reports its index";
         }
@@ -269,7 +269,10 @@ record MembershipPlanner(PlanContext context) {
                 new Refuse(
                         ErrorCode.MEMBER_AHEAD,
                         "%s may have the only copy of acknowledged writes: it had applied index %d, and %s"
-                                .formatted(member, known, left(context.view().appliedIndexMax())),
+                                .formatted(
+                                        member,
+                                        known,
+                                        remainingProgress(context.view().appliedIndexMax())),
                         "keep the member's disk until you have compared the data\nquorate cluster status -c %s"
                                 .formatted(context.spec().name())));
     }

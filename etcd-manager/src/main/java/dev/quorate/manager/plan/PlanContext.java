@@ -39,24 +39,24 @@ record PlanContext(
 
     /// The timeout for a member to start or an election to finish. An election takes seconds; most
     /// of the time is for reading a large log at startup.
-    static final Duration PATIENCE = Duration.ofSeconds(60);
+    static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /// The slowest expected transfer rate to a learner, in bytes per second.
     private static final long TRANSFER_FLOOR = 5_000_000;
 
-    QuorumGuard gate() {
+    QuorumGuard guard() {
         return new QuorumGuard(spec.name(), view);
     }
 
     /// Waits until the timeout has elapsed since the last step, then refuses.
     Decision waitFor(String what, Duration timeout, Refuse otherwise) {
         var deadline = operation.lastEffectAt().plus(timeout);
-        return now.isBefore(deadline) ? new Wait(what, deadline) : otherwise.afterWaiting();
+        return now.isBefore(deadline) ? new Wait(what, deadline) : otherwise.afterTimeout();
     }
 
     /// Returns how long a learner may take to catch up, including the data transfer.
-    Duration transferPatience() {
-        return PATIENCE.plus(transferTime());
+    Duration transferTimeout() {
+        return TIMEOUT.plus(transferTime());
     }
 
     /// Returns the time to transfer the database at the slowest expected rate.
@@ -75,8 +75,8 @@ record PlanContext(
         return host.reachable()
                 && !host.running()
                 && host.data() == Data.PRESENT
-                && host.identity().filter(record -> !record.ofOthers()).isPresent()
-                && !host.trouble().map(HostView.Trouble::corrupt).orElse(false)
+                && host.identity().filter(record -> !record.isForeign()).isPresent()
+                && !host.exitCause().map(HostView.ExitCause::corrupt).orElse(false)
                 && belongs(host)
                 && !livesElsewhere(host);
     }
@@ -88,7 +88,7 @@ record PlanContext(
         var id = host.identity().flatMap(DataOwner::id);
         return id.isPresent()
                 && (view.hosts().stream().anyMatch(other -> runsAs(id.get(), other))
-                        || view.member(id.get()).filter(seen -> hasLeft(seen, host)).isPresent());
+                        || view.member(id.get()).filter(seen -> hasMoved(seen, host)).isPresent());
     }
 
     /// Checks the identity record too, because a process that has just started does not respond
@@ -101,24 +101,24 @@ record PlanContext(
 
     /// Returns whether the member has moved to another host. Unreadable contents on that host may
     /// be its data.
-    private static boolean hasLeft(MemberView member, HostView host) {
+    private static boolean hasMoved(MemberView member, HostView host) {
         if (member.host().isEmpty()) {
             return host.identity().filter(record -> record.stage() == Stage.JOINED).isPresent()
                     && hasServedElsewhere(member, host);
         }
         var current = member.host().get();
-        return !current.host().equals(host.host())
+        return !current.spec().equals(host.spec())
                 && current.identity()
                         .flatMap(DataOwner::id)
                         .map(member.member().id()::equals)
-                        .orElse(!current.bare());
+                        .orElse(!current.isEmpty());
     }
 
     /// Compares the client URLs, which a member publishes at every start. A different peer URL is
     /// not enough, because an operator may have changed it without moving the member.
     private static boolean hasServedElsewhere(MemberView member, HostView host) {
         var clientUrls = member.member().clientUrls();
-        return !clientUrls.isEmpty() && !clientUrls.contains(host.host().clientUrl());
+        return !clientUrls.isEmpty() && !clientUrls.contains(host.spec().clientUrl());
     }
 
     /// Selects the next member to start: the one with the fewest attempts, so that a crash loop
@@ -126,7 +126,7 @@ record PlanContext(
     /// can confirm that it has not been replaced.
     ///
     /// @param awaited whether the running members may become healthy soon
-    Optional<HostView> leastStarted(Stream<HostView> hosts, boolean awaited) {
+    Optional<HostView> nextToStart(Stream<HostView> hosts, boolean awaited) {
         return hosts.filter(this::startable)
                 .filter(host -> host.clearable() || !awaited)
                 .min(
@@ -151,7 +151,7 @@ record PlanContext(
                                 .orElse(
                                         member.name().equals(identity.get().member())
                                                 || member.peerUrls()
-                                                        .contains(host.host().peerUrl())));
+                                                        .contains(host.spec().peerUrl())));
     }
 
     /// Starts a member from its existing data, unless it is crash-looping.
@@ -159,7 +159,7 @@ record PlanContext(
         var step = new StartMember(host.name(), memberOf(host), new StartMode.Resume());
         return crashLoop(host)
                 .<Decision>map(refuse -> refuse)
-                .orElseGet(() -> gate().pass(step, reason));
+                .orElseGet(() -> guard().check(step, reason));
     }
 
     /// Returns a refusal if the host's member has exited too often during this operation.
@@ -177,34 +177,34 @@ record PlanContext(
                                         member,
                                         host.name(),
                                         starts,
-                                        host.trouble().map(why -> ": " + why.text()).orElse("")),
+                                        host.exitCause().map(why -> ": " + why.text()).orElse("")),
                         "quorate member logs %s -c %s".formatted(member, spec.name())));
     }
 
     /// Refuses to act on a host that cannot be inspected.
     ///
     /// @param consequence the consequence, with `%s` for the host name
-    Refuse unseen(HostView host, String consequence) {
+    Refuse inspectionFailed(HostView host, String consequence) {
         return new Refuse(
                 ErrorCode.HOST_UNREACHABLE,
-                consequence.formatted(host.name()) + ": " + host.whyUnseen(),
-                letItBeRead(host) + "\nrun the same command again");
+                consequence.formatted(host.name()) + ": " + host.inspectionError(),
+                inspectionRemedy(host) + "\nrun the same command again");
     }
 
     /// Returns the remedy for a member whose peer URL was changed although it has not moved.
-    String ifItBelongsOn(HostView host) {
+    String peerUrlRemedy(HostView host) {
         return "quorate etcdctl -c %2$s -- member update %3$s --peer-urls=%4$s  # if the member belongs on host %1$s"
                 .formatted(
                         host.name(),
                         spec.name(),
                         host.identity().flatMap(DataOwner::id).map(MemberId::toString).orElse("ID"),
-                        host.host().peerUrl());
+                        host.spec().peerUrl());
     }
 
     /// Returns the remedy for a host that cannot be inspected.
-    String letItBeRead(HostView host) {
+    String inspectionRemedy(HostView host) {
         return "make sure that this user can read and write %s and the files next to it\nquorate cluster status -c %s"
-                .formatted(host.host().dataDir(), spec.name());
+                .formatted(host.spec().dataDir(), spec.name());
     }
 
     static String memberOf(HostView host) {
@@ -216,7 +216,7 @@ record PlanContext(
     Optional<HostView> vacantHost() {
         return view.hosts().stream()
                 .filter(this::free)
-                .min(Comparator.comparingLong(host -> votersIn(host.host().zone())));
+                .min(Comparator.comparingLong(host -> votersIn(host.spec().zone())));
     }
 
     /// Returns whether a new member can use the host. etcd rejects the peer URL of an existing
@@ -237,7 +237,7 @@ record PlanContext(
 
     Optional<MemberView> memberAt(HostView host) {
         return view.members().stream()
-                .filter(seen -> seen.member().peerUrls().contains(host.host().peerUrl()))
+                .filter(seen -> seen.member().peerUrls().contains(host.spec().peerUrl()))
                 .findFirst();
     }
 
@@ -247,7 +247,7 @@ record PlanContext(
         }
         return view.voters().stream()
                 .flatMap(seen -> seen.host().stream())
-                .filter(host -> host.host().zone().equals(zone))
+                .filter(host -> host.spec().zone().equals(zone))
                 .count();
     }
 
@@ -296,7 +296,7 @@ record PlanContext(
         }
         return successorOf(leaving)
                 .map(next ->
-                        gate().pass(
+                        guard().check(
                                         new PlanStep.MoveLeader(
                                                 leaving.member().id(),
                                                 next.member().id(),
@@ -331,6 +331,6 @@ record PlanContext(
     /// Returns the command that plans a restore of the latest backup into a new cluster.
     String restoreCommand() {
         return "quorate restore plan -c %s --latest --as NAME --local %d"
-                .formatted(spec.name(), spec.membersAnew());
+                .formatted(spec.name(), spec.membersForNewCluster());
     }
 }

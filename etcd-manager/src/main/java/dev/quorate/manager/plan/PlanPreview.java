@@ -47,7 +47,7 @@ public record PlanPreview(List<Proceed> steps, Decision end) {
             switch (planner.decide(spec, seen, known, now)) {
                 case Proceed proceed -> {
                     steps.add(proceed);
-                    known = remembering(known, seen, proceed.step());
+                    known = historyAfter(known, seen, proceed.step());
                     seen = StepSimulator.after(seen, proceed.step());
                 }
                 case Wait wait -> {
@@ -88,7 +88,7 @@ public record PlanPreview(List<Proceed> steps, Decision end) {
                 : step.summary();
     }
 
-    private static ClusterHistory remembering(
+    private static ClusterHistory historyAfter(
             ClusterHistory history, ClusterView view, PlanStep step) {
         return switch (step) {
             case AddLearner add -> {
@@ -105,16 +105,16 @@ public record PlanPreview(List<Proceed> steps, Decision end) {
                         history.appliedIndexes(),
                         history.namesUsed() + 1,
                         history.incarnation(),
-                        history.vigil());
+                        history.remediation());
             }
             case StartMember start ->
                     new ClusterHistory(
-                            history.open().map(open -> counting(open, start.host())),
+                            history.open().map(open -> countStart(open, start.host())),
                             history.joins(),
                             history.appliedIndexes(),
                             history.namesUsed(),
                             history.incarnation(),
-                            history.vigil());
+                            history.remediation());
             case PlanStep.RemoveMember remove ->
                     new ClusterHistory(
                             history.open(),
@@ -122,7 +122,7 @@ public record PlanPreview(List<Proceed> steps, Decision end) {
                             history.appliedIndexes(),
                             history.namesUsed(),
                             history.incarnation(),
-                            history.vigil().without(remove.id()));
+                            history.remediation().without(remove.id()));
             case PlanStep.PrepareHost _,
                     PlanStep.PrepareHostForRestore _,
                     PlanStep.InstallRestoredData _,
@@ -135,7 +135,7 @@ public record PlanPreview(List<Proceed> steps, Decision end) {
         };
     }
 
-    private static OpenOperation counting(OpenOperation open, String host) {
+    private static OpenOperation countStart(OpenOperation open, String host) {
         var starts = new HashMap<>(open.starts());
         starts.merge(host, 1, Integer::sum);
         return new OpenOperation(

@@ -33,31 +33,32 @@ public final class Planner {
     /// @param now the time of the decision, for deadlines
     public Decision decide(
             ClusterSpec spec, ClusterView view, ClusterHistory history, Instant now) {
-        return advise(spec, view, history, now).next();
+        return plan(spec, view, history, now).next();
     }
 
     /// Returns the next decision together with all outstanding refusals and waits.
-    public PlanResult advise(
+    public PlanResult plan(
             ClusterSpec spec, ClusterView view, ClusterHistory history, Instant now) {
         if (history.open().isEmpty()) {
             return PlanResult.only(new Converged("no operation is in progress"));
         }
         var seen =
-                RollbackDetector.marked(view, history.appliedIndexes(), history.vigil().ailments());
+                RollbackDetector.markRolledBack(
+                        view, history.appliedIndexes(), history.remediation().conditions());
         var operation = history.open().get();
         // Automatic repair ignores a member count that was edited in the spec but not applied.
         var wanted =
                 operation.intent() instanceof Repair
-                        ? history.vigil().applied().map(spec::withMembers).orElse(spec)
+                        ? history.remediation().appliedMembers().map(spec::withMembers).orElse(spec)
                         : spec;
         var context = new PlanContext(wanted, seen, history, operation, now);
         return new SplitBrainCheck(context)
                 .refusal()
                 .map(PlanResult::only)
-                .orElseGet(() -> advise(context, spec));
+                .orElseGet(() -> plan(context, spec));
     }
 
-    private static PlanResult advise(PlanContext context, ClusterSpec spec) {
+    private static PlanResult plan(PlanContext context, ClusterSpec spec) {
         return switch (context.operation().intent()) {
             case Repair _ -> new RemediationPlanner(context, spec.members()).decide();
             case Create create ->
@@ -74,11 +75,11 @@ public final class Planner {
             case Start start -> PlanResult.only(new ProcessPlanner(context).start(start.hosts()));
             case Stop stop ->
                     PlanResult.only(
-                            new ProcessPlanner(context).stop(stop.hosts(), stop.accepted()));
+                            new ProcessPlanner(context).stop(stop.hosts(), stop.outageAccepted()));
             case Restart restart ->
                     PlanResult.only(
                             new ProcessPlanner(context)
-                                    .restart(restart.hosts(), restart.accepted()));
+                                    .restart(restart.hosts(), restart.outageAccepted()));
         };
     }
 }

@@ -23,7 +23,7 @@ record ProcessPlanner(PlanContext context) {
     Decision start(List<String> hosts) {
         var ended = chosen(hosts).stream().filter(host -> !host.running()).toList();
         var settled = settled(chosen(hosts).stream().filter(HostView::running).toList());
-        var intact = context.leastStarted(ended.stream(), settled instanceof Wait);
+        var intact = context.nextToStart(ended.stream(), settled instanceof Wait);
         if (intact.isPresent()) {
             return context.resume(
                     intact.get(), "requested by the operator, and the data is intact");
@@ -31,7 +31,7 @@ record ProcessPlanner(PlanContext context) {
         return ended.isEmpty() || settled instanceof Wait ? settled : cannotStart(ended.getFirst());
     }
 
-    private Decision settled(List<HostView> asked) {
+    private Decision settled(List<HostView> requestedMembers) {
         var view = context.view();
         var running =
                 view.hosts().stream()
@@ -45,20 +45,23 @@ record ProcessPlanner(PlanContext context) {
                             .formatted(running, context.spec().members(), need - running));
         }
         var waiting =
-                asked.stream().filter(host -> !serves(host)).map(PlanContext::memberOf).toList();
+                requestedMembers.stream()
+                        .filter(host -> !isHealthy(host))
+                        .map(PlanContext::memberOf)
+                        .toList();
         if (waiting.isEmpty()) {
             return new Converged("the requested members are running");
         }
         return context.waitFor(
                 "waiting for %s to become healthy".formatted(String.join(", ", waiting)),
-                PlanContext.PATIENCE,
+                PlanContext.TIMEOUT,
                 notServing(waiting));
     }
 
     Decision stop(List<String> hosts, boolean accepted) {
         for (var host : chosen(hosts)) {
             if (host.running()) {
-                return end(host, accepted, "requested by the operator");
+                return stopMember(host, accepted, "requested by the operator");
             }
         }
         return new Converged("the requested members are stopped");
@@ -78,26 +81,26 @@ record ProcessPlanner(PlanContext context) {
         if (!unsettled.isEmpty()) {
             return context.waitFor(
                     "waiting for %s to become healthy".formatted(String.join(", ", unsettled)),
-                    PlanContext.PATIENCE,
+                    PlanContext.TIMEOUT,
                     notServing(unsettled));
         }
         return pending.isEmpty()
                 ? new Converged("the requested members were restarted")
-                : end(pending.getFirst(), accepted, "members are restarted one at a time");
+                : stopMember(pending.getFirst(), accepted, "members are restarted one at a time");
     }
 
     /// Lists the restarted members that are not healthy yet. Returns none if no pending member is
     /// healthy either, because quorum may then require restarting all of them.
     private List<String> notServingBefore(List<HostView> pending, List<String> hosts) {
-        return pending.stream().noneMatch(ProcessPlanner::serves)
+        return pending.stream().noneMatch(ProcessPlanner::isHealthy)
                 ? List.of()
                 : chosen(hosts).stream()
-                        .filter(host -> !notYetRestarted(host) && !serves(host))
+                        .filter(host -> !notYetRestarted(host) && !isHealthy(host))
                         .map(PlanContext::memberOf)
                         .toList();
     }
 
-    private static boolean serves(HostView host) {
+    private static boolean isHealthy(HostView host) {
         return host.answered()
                 .filter(status -> status.linearizable() || status.learner())
                 .isPresent();
@@ -112,20 +115,20 @@ record ProcessPlanner(PlanContext context) {
                         .isPresent();
     }
 
-    private Decision end(HostView host, boolean accepted, String reason) {
+    private Decision stopMember(HostView host, boolean accepted, String reason) {
         var step = new StopMember(host.name(), PlanContext.memberOf(host));
         if (accepted) {
-            return context.gate().passUnguarded(step, reason);
+            return context.guard().allow(step, reason);
         }
         var yielding =
                 context.memberAt(host)
-                        .filter(_ -> context.view().quorum().tolerate() > 0)
+                        .filter(_ -> context.view().quorum().faultTolerance() > 0)
                         .flatMap(leaving -> context.yieldLeadership(leaving, reason));
         return yielding.orElseGet(() -> guarded(step, reason));
     }
 
     private Decision guarded(StopMember step, String reason) {
-        var decision = context.gate().pass(step, reason);
+        var decision = context.guard().check(step, reason);
         if (!(decision instanceof Refuse refuse)) {
             return decision;
         }
@@ -135,22 +138,22 @@ record ProcessPlanner(PlanContext context) {
                                 context.operation().intent() instanceof Intent.Restart
                                         ? "restart"
                                         : "stop",
-                                String.join(" ", asked(step)),
+                                String.join(" ", requestedMembers(step)),
                                 context.spec().name());
         return new Refuse(
                 refuse.code(),
-                refuse.hazard(),
-                othersServe() ? meant : refuse.remedy() + "\n" + meant);
+                refuse.problem(),
+                othersHealthy() ? meant : refuse.remedy() + "\n" + meant);
     }
 
     /// Lists all members named in the request, including those already stopped.
-    private List<String> asked(StopMember step) {
+    private List<String> requestedMembers(StopMember step) {
         return context.operation().intent() instanceof Intent.Stop(var hosts, _)
                 ? chosen(hosts).stream().map(PlanContext::memberOf).toList()
                 : List.of(step.member());
     }
 
-    private boolean othersServe() {
+    private boolean othersHealthy() {
         var hosts =
                 context.operation().intent() instanceof Intent.Stop(var named, _)
                         ? chosen(named)
@@ -170,9 +173,9 @@ record ProcessPlanner(PlanContext context) {
             return new Refuse(
                     ErrorCode.HOST_UNREACHABLE,
                     "cannot start %2$s: host %1$s cannot be inspected: %3$s"
-                            .formatted(host.name(), member, host.whyUnseen()),
+                            .formatted(host.name(), member, host.inspectionError()),
                     "run the same command again when the host is back; if the host is lost:\n"
-                            + replacing(member));
+                            + replaceRemedy(member));
         }
         var notLost =
                 context.memberAt(host)
@@ -182,7 +185,7 @@ record ProcessPlanner(PlanContext context) {
         if (host.data() != Data.PRESENT && notLost.isPresent()) {
             return notLost.get();
         }
-        if (host.trouble().map(HostView.Trouble::corrupt).orElse(false)
+        if (host.exitCause().map(HostView.ExitCause::corrupt).orElse(false)
                 || host.data() != Data.PRESENT) {
             return new Refuse(
                     ErrorCode.DATA_LOST,
@@ -194,7 +197,7 @@ record ProcessPlanner(PlanContext context) {
                     (host.data() == Data.PRESENT || context.memberAt(host).isPresent()
                                     ? ""
                                     : "mount the volume if it is not mounted; otherwise:\n")
-                            + replacing(member));
+                            + replaceRemedy(member));
         }
         if (context.livesElsewhere(host)) {
             return new Refuse(
@@ -202,7 +205,7 @@ record ProcessPlanner(PlanContext context) {
                     "cannot start %s on host %s: the member has moved, and this copy of its data could vote twice"
                             .formatted(member, host.name()),
                     "quorate etcdctl -c %s -- member list  # shows the member's current address\n%s"
-                            .formatted(name, context.ifItBelongsOn(host)));
+                            .formatted(name, context.peerUrlRemedy(host)));
         }
         return new Refuse(
                 ErrorCode.NOT_A_MEMBER,
@@ -217,11 +220,11 @@ record ProcessPlanner(PlanContext context) {
     }
 
     /// Returns the remedy for a lost member. A replacement requires quorum.
-    private String replacing(String member) {
+    private String replaceRemedy(String member) {
         var replace = "quorate member replace %s -c %s".formatted(member, context.spec().name());
         return context.view().quorum().held()
                 ? replace
-                : new QuorumLossDiagnosis(context).missing() instanceof Refuse lost
+                : new QuorumLossDiagnosis(context).diagnose() instanceof Refuse lost
                         ? lost.remedy()
                         : replace + "  # once the other members are healthy";
     }
@@ -230,7 +233,7 @@ record ProcessPlanner(PlanContext context) {
         return new Refuse(
                 ErrorCode.NOT_SERVING,
                 "members are not healthy after %s: %s"
-                        .formatted(Text.duration(PlanContext.PATIENCE), String.join(", ", members)),
+                        .formatted(Text.duration(PlanContext.TIMEOUT), String.join(", ", members)),
                 "quorate cluster status -c %s".formatted(context.spec().name()));
     }
 

@@ -36,13 +36,13 @@ import java.util.stream.Stream;
 ///
 /// @param cluster the cluster name, for remedies
 record QuorumGuard(String cluster, ClusterView view) {
-    Decision pass(PlanStep step, String reason) {
+    Decision check(PlanStep step, String reason) {
         var before = view.quorum();
         var after = after(step);
         var needsQuorum =
                 switch (step) {
                     case AddLearner _, PromoteLearner _, RemoveMember _, MoveLeader _ -> true;
-                    case StopMember stop -> mayBearQuorum(stop.host());
+                    case StopMember stop -> quorumMayDependOn(stop.host());
                     case PrepareHost _,
                             PrepareHostForRestore _,
                             InstallRestoredData _,
@@ -56,7 +56,7 @@ record QuorumGuard(String cluster, ClusterView view) {
                     ErrorCode.QUORUM_UNKNOWN,
                     "cannot %s: quorum is unknown because no member returned the member list"
                             .formatted(step.summary()),
-                    look());
+                    statusCommand());
         }
         if (needsQuorum && !(after.held() && before.held())) {
             return new Refuse(
@@ -65,14 +65,14 @@ record QuorumGuard(String cluster, ClusterView view) {
                     before.held() && after.voters() == 0
                             ? "quorate cluster scale 3 -c %1$s  # to add other voters first\nquorate cluster destroy %1$s  # to destroy the cluster instead"
                                     .formatted(cluster)
-                            : look() + "  # then recover the unhealthy members");
+                            : statusCommand() + "  # then recover the unhealthy members");
         }
         if (step.changesMembership() && !confirmed()) {
             return new Refuse(
                     ErrorCode.STALE_VIEW,
                     "cannot %s: no member confirmed the member list with a linearizable read"
                             .formatted(step.summary()),
-                    look());
+                    statusCommand());
         }
         return new Proceed(step, reason, before, after);
     }
@@ -86,12 +86,12 @@ record QuorumGuard(String cluster, ClusterView view) {
                 : "the cluster would lose quorum (%s)".formatted(after);
     }
 
-    private String look() {
+    private String statusCommand() {
         return "quorate cluster status -c " + cluster;
     }
 
     /// Allows a step without checks, for an explicit override or for destroying a cluster.
-    Decision passUnguarded(PlanStep step, String reason) {
+    Decision allow(PlanStep step, String reason) {
         return new Proceed(step, reason, view.quorum(), after(step));
     }
 
@@ -134,7 +134,7 @@ record QuorumGuard(String cluster, ClusterView view) {
     /// Returns whether quorum may depend on the host's member. A member whose data was deleted
     /// serves until it exits. A running member that does not respond to Quorate may still be part
     /// of the quorum, and an election or a slow disk can fail its linearizable reads.
-    private boolean mayBearQuorum(String hostName) {
+    private boolean quorumMayDependOn(String hostName) {
         return votersOn(hostName).findAny().isPresent()
                 && view.host(hostName)
                         .filter(host ->

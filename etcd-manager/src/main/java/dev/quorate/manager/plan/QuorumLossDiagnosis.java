@@ -18,26 +18,26 @@ import java.util.stream.Collectors;
 /// Quorum counts as lost only if too few members can be alive. Frozen members and network
 /// partitions, including one that isolates Quorate, look similar but lose no data.
 record QuorumLossDiagnosis(PlanContext context) {
-    Decision missing() {
-        var carriers = carriers();
-        var need = carriers.size() / 2 + 1;
+    Decision diagnose() {
+        var voterHosts = voterHosts();
+        var need = voterHosts.size() / 2 + 1;
         var running =
-                carriers.stream()
+                voterHosts.stream()
                         .filter(host -> host.filter(HostView::running).isPresent())
                         .count();
-        var alive = carriers.stream().filter(QuorumLossDiagnosis::mayBeAlive).count();
+        var alive = voterHosts.stream().filter(QuorumLossDiagnosis::mayBeAlive).count();
         if (running >= need) {
             return context.waitFor(
                     "waiting for quorum (%s running)".formatted(Text.count(running, "member")),
-                    PlanContext.PATIENCE,
-                    unseen());
+                    PlanContext.TIMEOUT,
+                    unconfirmed());
         }
-        return alive >= need ? unseen() : lost();
+        return alive >= need ? unconfirmed() : lost();
     }
 
     /// Returns the host of each voter. Without a member list, uses the hosts that have an identity
     /// record or are unreachable, because the spec may list more members than exist.
-    private List<Optional<HostView>> carriers() {
+    private List<Optional<HostView>> voterHosts() {
         var voters = context.view().voters();
         return voters.isEmpty()
                 ? context.view().hosts().stream()
@@ -54,7 +54,7 @@ record QuorumLossDiagnosis(PlanContext context) {
     }
 
     /// Explains that quorum cannot be confirmed although enough members may be alive.
-    private Refuse unseen() {
+    private Refuse unconfirmed() {
         var name = context.spec().name();
         var silent =
                 context.view().hosts().stream()
@@ -73,7 +73,7 @@ record QuorumLossDiagnosis(PlanContext context) {
 
     private static String named(HostView host) {
         var name = host.name();
-        return host.reachable() ? name : "%s (%s)".formatted(name, host.whyUnseen());
+        return host.reachable() ? name : "%s (%s)".formatted(name, host.inspectionError());
     }
 
     /// Explains that too few members can be alive to form a quorum.
@@ -88,7 +88,7 @@ record QuorumLossDiagnosis(PlanContext context) {
                         .toList();
         var others =
                 context.view().hosts().stream()
-                        .filter(host -> host.identity().filter(DataOwner::ofOthers).isPresent())
+                        .filter(host -> host.identity().filter(DataOwner::isForeign).isPresent())
                         .map(host ->
                                 "; host %s contains %s"
                                         .formatted(

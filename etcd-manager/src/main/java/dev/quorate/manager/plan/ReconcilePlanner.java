@@ -45,10 +45,10 @@ record ReconcilePlanner(PlanContext context) {
         var missing =
                 quorum
                         ? Optional.<Decision>empty()
-                        : Optional.of(new QuorumLossDiagnosis(context).missing());
+                        : Optional.of(new QuorumLossDiagnosis(context).diagnose());
         return startIntact(missing.filter(Wait.class::isInstance).isPresent())
                 .or(() -> missing)
-                .or(this::latch)
+                .or(this::recordIds)
                 .or(this::clearLeftovers)
                 .or(() -> new LearnerPlanner(context).decide())
                 .or(() -> new MembershipPlanner(context).decide())
@@ -58,7 +58,7 @@ record ReconcilePlanner(PlanContext context) {
 
     /// @param awaited whether the running members may reach quorum soon
     private Optional<Decision> startIntact(boolean awaited) {
-        return context.leastStarted(
+        return context.nextToStart(
                         context.view().hosts().stream()
                                 .filter(host -> !leaving(host))
                                 .filter(host -> joinedOrStarted(host)),
@@ -76,8 +76,8 @@ record ReconcilePlanner(PlanContext context) {
     private boolean leaving(HostView host) {
         var victim =
                 switch (context.operation().intent()) {
-                    case Replace replace -> Optional.of(replace.victim());
-                    case Remove remove -> Optional.of(remove.victim());
+                    case Replace replace -> Optional.of(replace.target());
+                    case Remove remove -> Optional.of(remove.target());
                     case Intent.Reconcile _,
                             Intent.Repair _,
                             Intent.Create _,
@@ -93,7 +93,7 @@ record ReconcilePlanner(PlanContext context) {
         return victim.isPresent() && host.identity().flatMap(DataOwner::id).equals(victim);
     }
 
-    Optional<Decision> latch() {
+    Optional<Decision> recordIds() {
         for (var seen : context.view().members()) {
             var identity = seen.host().flatMap(HostView::identity).filter(DataOwner::ours);
             var status = seen.answered();
@@ -103,10 +103,10 @@ record ReconcilePlanner(PlanContext context) {
             if (identity.get().stage() == Stage.STARTED
                     && identity.get().id().map(seen.member().id()::equals).orElse(true)) {
                 return Optional.of(
-                        context.gate()
-                                .pass(
+                        context.guard()
+                                .check(
                                         new RecordMemberId(
-                                                seen.host().get().host().name(),
+                                                seen.host().get().spec().name(),
                                                 identity.get().member(),
                                                 seen.member().id(),
                                                 status.get().clusterId()),
@@ -119,26 +119,26 @@ record ReconcilePlanner(PlanContext context) {
     /// Updates the identity record if the volume's device number has changed, as it can after a
     /// reboot. The number distinguishes the volume from an empty mount point. This step has the
     /// lowest priority.
-    Optional<Decision> latchOnVolume() {
+    Optional<Decision> recordDeviceChange() {
         return context.view().members().stream()
                 .filter(MemberView::healthy)
                 .flatMap(seen -> seen.host().stream())
                 .filter(host -> host.data() == HostView.Data.PRESENT)
-                .filter(host -> !host.signs().otherVolume().isEmpty())
+                .filter(host -> !host.diagnostics().otherVolume().isEmpty())
                 .flatMap(host ->
                         host.answered().stream()
-                                .flatMap(status -> latchAgain(host, status).stream()))
+                                .flatMap(status -> recordAgain(host, status).stream()))
                 .findFirst();
     }
 
-    private Optional<Decision> latchAgain(HostView host, Answered status) {
+    private Optional<Decision> recordAgain(HostView host, Answered status) {
         return host.identity()
                 .filter(DataOwner::ours)
                 .filter(record -> record.stage() == Stage.JOINED)
                 .filter(record -> record.id().equals(Optional.of(status.member())))
                 .map(record ->
-                        context.gate()
-                                .pass(
+                        context.guard()
+                                .check(
                                         new RecordMemberId(
                                                 host.name(),
                                                 record.member(),
@@ -156,14 +156,14 @@ record ReconcilePlanner(PlanContext context) {
         for (var host : context.view().hosts()) {
             if (!mayTouch.test(host)
                     || !host.reachable()
-                    || host.identity().filter(record -> !record.ofOthers()).isEmpty()
+                    || host.identity().filter(record -> !record.isForeign()).isEmpty()
                     || context.belongs(host)
-                    || hasAnother(host)
+                    || hasNewMember(host)
                     || context.abandoned(host)) {
                 continue;
             }
             var next = clear(host);
-            if (!(next instanceof Proceed) || !mayGetAnother(host)) {
+            if (!(next instanceof Proceed) || !mayBeReusedExternally(host)) {
                 return Optional.of(next);
             }
         }
@@ -172,18 +172,18 @@ record ReconcilePlanner(PlanContext context) {
 
     /// Returns whether the member was just removed outside Quorate. The operator may be about to
     /// add a replacement that uses the same directory and certificates.
-    private boolean mayGetAnother(HostView host) {
+    private boolean mayBeReusedExternally(HostView host) {
         return context.operation().intent() instanceof Intent.Repair
                 && context.view().voters().size() < context.spec().members()
                 && host.identity()
                         .flatMap(DataOwner::id)
-                        .filter(context.history().vigil().voters()::contains)
+                        .filter(context.history().remediation().voters()::contains)
                         .isPresent();
     }
 
     /// Returns whether a new member was added outside Quorate on a host that still has the previous
     /// member's record. The operator may be about to start it with the previous certificates.
-    private boolean hasAnother(HostView host) {
+    private boolean hasNewMember(HostView host) {
         return host.answered().flatMap(status -> context.view().member(status.member())).isPresent()
                 || context.memberAt(host).isPresent();
     }
@@ -195,7 +195,7 @@ record ReconcilePlanner(PlanContext context) {
         if (host.answered().filter(status -> status.linearizable()).isPresent()) {
             return new Wait(
                     "waiting for removed member %s to exit".formatted(member),
-                    context.now().plus(PlanContext.PATIENCE));
+                    context.now().plus(PlanContext.TIMEOUT));
         }
         var needed = mayBeNeeded(host, member);
         if (needed.isPresent() && context.operation().unattended()) {
@@ -203,9 +203,9 @@ record ReconcilePlanner(PlanContext context) {
         }
         var reason =
                 "the member was removed from the cluster"
-                        + needed.map(refuse -> "; " + refuse.hazard()).orElse("");
-        return context.gate()
-                .pass(
+                        + needed.map(refuse -> "; " + refuse.problem()).orElse("");
+        return context.guard()
+                .check(
                         host.running()
                                 ? new StopMember(host.name(), member)
                                 : new QuarantineData(host.name(), member, "removed"),
@@ -229,12 +229,12 @@ record ReconcilePlanner(PlanContext context) {
         return host.identity()
                 .flatMap(DataOwner::id)
                 .flatMap(id -> new MembershipPlanner(context).aheadOfQuorum(id, member))
-                .map(ahead -> new Refuse(ahead.code(), ahead.hazard(), remedy));
+                .map(ahead -> new Refuse(ahead.code(), ahead.problem(), remedy));
     }
 
     /// Returns whether most of the voters in the journal are missing from the member list.
     private boolean mostVotersAreGone() {
-        var known = context.history().vigil().voters();
+        var known = context.history().remediation().voters();
         var left = known.stream().filter(id -> context.view().member(id).isPresent()).count();
         return left < known.size() - left;
     }
@@ -248,7 +248,7 @@ record ReconcilePlanner(PlanContext context) {
             return Optional.of(
                     context.waitFor(
                             "waiting for a leader",
-                            PlanContext.PATIENCE,
+                            PlanContext.TIMEOUT,
                             new Refuse(
                                     ErrorCode.NO_LEADER,
                                     "cannot transfer leadership: the cluster has no known leader",
@@ -273,8 +273,8 @@ record ReconcilePlanner(PlanContext context) {
                             "quorate cluster status -c %s".formatted(context.spec().name())));
         }
         return Optional.of(
-                context.gate()
-                        .pass(
+                context.guard()
+                        .check(
                                 new PlanStep.MoveLeader(
                                         leader.get().member().id(),
                                         target.get().member().id(),
@@ -294,12 +294,12 @@ record ReconcilePlanner(PlanContext context) {
         var name = context.spec().name();
         return context.waitFor(
                 "waiting for %s to become healthy".formatted(String.join(", ", unsettled)),
-                PlanContext.PATIENCE,
+                PlanContext.TIMEOUT,
                 new Refuse(
                         ErrorCode.NOT_SERVING,
                         "members are not healthy after %s: %s"
                                 .formatted(
-                                        Text.duration(PlanContext.PATIENCE),
+                                        Text.duration(PlanContext.TIMEOUT),
                                         String.join(", ", unsettled)),
                         "quorate member logs %1$s -c %2$s\nquorate member replace %1$s -c %2$s  # if the member cannot recover"
                                 .formatted(firstUnhealthy(), name)));

@@ -31,13 +31,13 @@ import java.util.Optional;
 /// stopped or in maintenance. It also skips running members, because a frozen process or a slow or
 /// full disk loses no data. Every problem that it does not fix is reported with a remedy.
 ///
-/// @param written the number of voters in the spec file; the context has the number last applied by
-///   a command
-record RemediationPlanner(PlanContext context, int written) {
+/// @param specMembers the number of voters in the spec file; the context has the number last
+///   applied by a command
+record RemediationPlanner(PlanContext context, int specMembers) {
     PlanResult decide() {
-        var pause = context.history().vigil().orders().pause();
+        var pause = context.history().remediation().suspensions().pause();
         if (pause.isPresent()) {
-            return PlanResult.alone(paused(pause.get()));
+            return PlanResult.clearingOthers(paused(pause.get()));
         }
         var restarts = new RestartPolicy(context);
         var start = restarts.next();
@@ -50,24 +50,24 @@ record RemediationPlanner(PlanContext context, int written) {
         }
         var reconciler = new ReconcilePlanner(context);
         return reconciler
-                .latch()
+                .recordIds()
                 .or(() -> reconciler.clearLeftovers(restarts::mayTouch))
-                .or(() -> careForLearner(restarts))
-                .map(first -> before(first, restarts))
+                .or(() -> planLearner(restarts))
+                .map(first -> blockedBy(first, restarts))
                 .orElseGet(() -> {
                     var concerns = concerns(restarts);
-                    var next = wholeAgain(concerns);
+                    var next = mostUrgent(concerns);
                     return new PlanResult(
                             next instanceof Proceed
                                     ? next
-                                    : reconciler.latchOnVolume().orElse(next),
+                                    : reconciler.recordDeviceChange().orElse(next),
                             Optional.of(concerns));
                 });
     }
 
     /// Reports a blocking refusal together with the other refusals and the steps that it blocks,
     /// because it may last a long time.
-    private PlanResult before(Decision first, RestartPolicy restarts) {
+    private PlanResult blockedBy(Decision first, RestartPolicy restarts) {
         if (!(first instanceof Refuse refuse)) {
             return PlanResult.only(first);
         }
@@ -96,7 +96,7 @@ record RemediationPlanner(PlanContext context, int written) {
     private Decision paused(Pause pause) {
         return new Refuse(
                 ErrorCode.PAUSED,
-                "automatic repair was paused by %s: %s".formatted(pause.person(), pause.reason()),
+                "automatic repair was paused by %s: %s".formatted(pause.user(), pause.reason()),
                 "quorate cluster resume %s".formatted(context.spec().name()));
     }
 
@@ -110,18 +110,18 @@ record RemediationPlanner(PlanContext context, int written) {
         var concerns = restarts.concerns();
         return intact > ours.size() / 2 && !concerns.isEmpty()
                 ? PlanResult.only(concerns.getFirst())
-                : PlanResult.alone(new QuorumLossDiagnosis(context).missing());
+                : PlanResult.clearingOthers(new QuorumLossDiagnosis(context).diagnose());
     }
 
-    private Optional<Decision> careForLearner(RestartPolicy restarts) {
-        return learnerLeftAlone(restarts).isPresent()
+    private Optional<Decision> planLearner(RestartPolicy restarts) {
+        return suspendedLearner(restarts).isPresent()
                 ? Optional.empty()
                 : new LearnerPlanner(context).decide();
     }
 
     /// Returns the reason why a learner is waiting for an operator. The learner still blocks other
     /// membership changes.
-    private Optional<Decision> learnerLeftAlone(RestartPolicy restarts) {
+    private Optional<Decision> suspendedLearner(RestartPolicy restarts) {
         return context.view().learners().stream()
                 .flatMap(learner -> learner.host().stream())
                 .flatMap(host -> restarts.suspension(host).stream())
@@ -132,12 +132,12 @@ record RemediationPlanner(PlanContext context, int written) {
         var decisions = new ArrayList<Decision>(stopRolledBack(restarts));
         // Alarms come first, because rejected writes are worse than a missing member.
         decisions.addAll(new AlarmDiagnosis(context).concerns());
-        learnerLeftAlone(restarts)
+        suspendedLearner(restarts)
                 .ifPresentOrElse(
                         decisions::add,
                         () -> decisions.addAll(new ReplacementPolicy(context).decide()));
         var acts = decisions.stream().anyMatch(Proceed.class::isInstance);
-        growBack().filter(next -> !acts || next instanceof Refuse).ifPresent(decisions::add);
+        replenish().filter(next -> !acts || next instanceof Refuse).ifPresent(decisions::add);
         decisions.addAll(restarts.concerns());
         decisions.addAll(new DegradedConditions(context).all());
         notApplied().ifPresent(decisions::add);
@@ -146,11 +146,11 @@ record RemediationPlanner(PlanContext context, int written) {
 
     /// Selects the first step. If there is none, prefers an active wait, then a refusal, then an
     /// idle wait.
-    private Decision wholeAgain(List<Decision> decisions) {
+    private Decision mostUrgent(List<Decision> decisions) {
         return decisions.stream()
                 .filter(Proceed.class::isInstance)
                 .findFirst()
-                .or(() -> decisions.stream().filter(RemediationPlanner::underWay).findFirst())
+                .or(() -> decisions.stream().filter(RemediationPlanner::inProgress).findFirst())
                 .or(() -> decisions.stream().filter(Refuse.class::isInstance).findFirst())
                 .or(() -> decisions.stream().findFirst())
                 .orElseGet(context::allHealthy);
@@ -159,9 +159,9 @@ record RemediationPlanner(PlanContext context, int written) {
     /// Stops members that run with rolled-back data and could vote twice, unless that would lose
     /// quorum. They are then replaced like members with corrupt data.
     private List<Decision> stopRolledBack(RestartPolicy restarts) {
-        var conditions = context.history().vigil().ailments();
+        var conditions = context.history().remediation().conditions();
         return context.view().voters().stream()
-                .filter(seen -> RollbackDetector.remembered(seen.member().id(), conditions))
+                .filter(seen -> RollbackDetector.knownRolledBack(seen.member().id(), conditions))
                 .filter(seen ->
                         seen.host()
                                 .filter(HostView::running)
@@ -175,8 +175,8 @@ record RemediationPlanner(PlanContext context, int written) {
         var host = seen.host().orElseThrow();
         var member = seen.member().label();
         var decision =
-                context.gate()
-                        .pass(
+                context.guard()
+                        .check(
                                 new StopMember(host.name(), PlanContext.memberOf(host)),
                                 "the member's data was rolled back, so it has lost acknowledged"
                                         + " writes");
@@ -184,35 +184,35 @@ record RemediationPlanner(PlanContext context, int written) {
                 ? new Refuse(
                         ErrorCode.ROLLED_BACK,
                         "%s must not run because its data was rolled back; %s"
-                                .formatted(member, refuse.hazard()),
+                                .formatted(member, refuse.problem()),
                         refuse.remedy())
                 : decision;
     }
 
     private Optional<Decision> notApplied() {
         var applied = context.spec().members();
-        return written == applied
+        return specMembers == applied
                 ? Optional.empty()
                 : Optional.of(
                         new Refuse(
                                 ErrorCode.NOT_APPLIED,
                                 "the spec has not been applied: it lists %s, but the last applied count is %d"
-                                        .formatted(Text.count(written, "member"), applied),
+                                        .formatted(Text.count(specMembers, "member"), applied),
                                 "quorate cluster apply -c " + context.spec().name()));
     }
 
-    private static boolean underWay(Decision decision) {
+    private static boolean inProgress(Decision decision) {
         return decision instanceof Wait wait && !wait.idle();
     }
 
-    private Optional<Decision> growBack() {
+    private Optional<Decision> replenish() {
         var view = context.view();
         var wanted = context.spec().members();
         var name = context.spec().name();
         if (view.voters().size() >= wanted || !view.learners().isEmpty()) {
             return Optional.empty();
         }
-        var remediation = context.history().vigil();
+        var remediation = context.history().remediation();
         var known = remediation.voters();
         var elsewhere =
                 known.stream()
@@ -222,7 +222,7 @@ record RemediationPlanner(PlanContext context, int written) {
         var instead =
                 view.voters().stream()
                         .filter(seen -> !known.contains(seen.member().id()))
-                        .filter(seen -> context.history().explaining(seen.member()).isEmpty())
+                        .filter(seen -> context.history().joinOf(seen.member()).isEmpty())
                         .count();
         // Even if an older journal was lost, the current one shows which members the daemon
         // removed.

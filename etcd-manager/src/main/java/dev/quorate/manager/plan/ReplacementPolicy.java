@@ -43,9 +43,9 @@ record ReplacementPolicy(PlanContext context) {
             return seen.host().flatMap(HostView::identity).isEmpty()
                     ? Optional.empty()
                     : Optional.of(
-                            RollbackDetector.remembered(
+                            RollbackDetector.knownRolledBack(
                                             seen.member().id(),
-                                            context.history().vigil().ailments())
+                                            context.history().remediation().conditions())
                                     ? Kind.ROLLED_BACK
                                     : Kind.DATA_LOST);
         }
@@ -57,21 +57,21 @@ record ReplacementPolicy(PlanContext context) {
 
     private Decision replace(MemberView lost, Kind kind) {
         var rules = context.spec().replacement();
-        var lasting = context.history().vigil().lasting(lost.member().id(), kind);
+        var lasting = context.history().remediation().durationOf(lost.member().id(), kind);
         var grace =
                 switch (kind) {
                     case HOST_INSPECTION_FAILED -> rules.hostLost();
                     case DATA_LOST,
                             ROLLED_BACK,
                             DOWN,
-                            SILENT,
+                            UNRESPONSIVE,
                             IDENTITY_MISMATCH,
                             UNSTARTED,
                             LEARNING ->
                             rules.dataLost();
                 };
         if (!rules.automatic()) {
-            return replaceByHand(
+            return manualReplacement(
                     lost,
                     ErrorCode.AUTO_REPLACEMENT_DISABLED,
                     "replacement.automatic is false in the spec");
@@ -79,13 +79,15 @@ record ReplacementPolicy(PlanContext context) {
         if (lasting.compareTo(grace) < 0) {
             return new Wait(
                     "replacing %s after a grace period of %s: %s"
-                            .formatted(lost.member().label(), Text.duration(grace), what(lost)),
+                            .formatted(lost.member().label(), Text.duration(grace), describe(lost)),
                     context.now().plus(grace).minus(lasting),
                     true);
         }
-        return budgetSpent(lost)
+        return dailyLimitReached(lost)
                 .or(() ->
-                        kind == Kind.HOST_INSPECTION_FAILED ? notSeenWell(lost) : Optional.empty())
+                        kind == Kind.HOST_INSPECTION_FAILED
+                                ? unsafeHostReplacement(lost)
+                                : Optional.empty())
                 .or(this::tooManyJoins)
                 .<Decision>map(refuse -> refuse)
                 .orElseGet(() ->
@@ -94,10 +96,10 @@ record ReplacementPolicy(PlanContext context) {
                                         lost,
                                         Optional.empty(),
                                         "%s and the grace period of %s has expired"
-                                                .formatted(what(lost), Text.duration(grace))));
+                                                .formatted(describe(lost), Text.duration(grace))));
     }
 
-    private static String what(MemberView lost) {
+    private static String describe(MemberView lost) {
         var member = lost.member().label();
         return switch (lost.state()) {
             case LOST -> "the data of %s is missing".formatted(member);
@@ -106,7 +108,7 @@ record ReplacementPolicy(PlanContext context) {
                             .formatted(
                                     member,
                                     lost.host()
-                                            .flatMap(HostView::trouble)
+                                            .flatMap(HostView::exitCause)
                                             .map(why -> " (%s)".formatted(why.text()))
                                             .orElse(""));
             case UNKNOWN, HEALTHY, LEARNING, UNRESPONSIVE, UNSTARTED, CRASHED ->
@@ -116,31 +118,31 @@ record ReplacementPolicy(PlanContext context) {
 
     /// Enforces the daily limit. With more voters than desired, the replacement has already been
     /// promoted, so the removal does not count again.
-    private Optional<Refuse> budgetSpent(MemberView lost) {
+    private Optional<Refuse> dailyLimitReached(MemberView lost) {
         var spent =
-                RemediationState.within(
-                        context.history().vigil().replacements(), DAY, context.now());
-        if (spent < context.spec().replacement().perDayMax()
+                RemediationState.countWithin(
+                        context.history().remediation().replacements(), DAY, context.now());
+        if (spent < context.spec().replacement().maxPerDay()
                 || context.view().voters().size() > context.spec().members()) {
             return Optional.empty();
         }
         return Optional.of(
-                replaceByHand(
+                manualReplacement(
                         lost,
                         ErrorCode.REPLACEMENT_LIMIT,
                         "%s replaced in the last 24h and replacement.maxPerDay is %d"
                                 .formatted(
                                         Text.count(spent, "member was", "members were"),
-                                        context.spec().replacement().perDayMax())));
+                                        context.spec().replacement().maxPerDay())));
     }
 
     /// Refuses to replace an unreachable host while others are failing too, because Quorate itself
     /// may be partitioned. Also requires a spare host.
-    private Optional<Refuse> notSeenWell(MemberView lost) {
+    private Optional<Refuse> unsafeHostReplacement(MemberView lost) {
         var others =
                 context.view().hosts().stream()
                         .filter(host ->
-                                !host.host().peerUrl().equals(hostOf(lost).host().peerUrl()))
+                                !host.spec().peerUrl().equals(hostOf(lost).spec().peerUrl()))
                         .filter(host -> !host.reachable())
                         .map(host -> host.name())
                         .toList();
@@ -152,7 +154,7 @@ record ReplacementPolicy(PlanContext context) {
                         .toList();
         if (!others.isEmpty() || !unhealthy.isEmpty()) {
             return Optional.of(
-                    replaceByHand(
+                    manualReplacement(
                             lost,
                             ErrorCode.POSSIBLE_PARTITION,
                             "other hosts or members are failing too, which suggests a network"
@@ -162,7 +164,8 @@ record ReplacementPolicy(PlanContext context) {
         return context.vacantHost().isPresent()
                 ? Optional.empty()
                 : Optional.of(
-                        replaceByHand(lost, ErrorCode.NO_FREE_HOST, "no spare host is available"));
+                        manualReplacement(
+                                lost, ErrorCode.NO_FREE_HOST, "no spare host is available"));
     }
 
     private static HostView hostOf(MemberView lost) {
@@ -171,7 +174,8 @@ record ReplacementPolicy(PlanContext context) {
 
     Optional<Refuse> tooManyJoins() {
         var joins =
-                RemediationState.within(context.history().vigil().additions(), HOUR, context.now());
+                RemediationState.countWithin(
+                        context.history().remediation().additions(), HOUR, context.now());
         return joins < JOINS_MAX
                 ? Optional.empty()
                 : Optional.of(
@@ -183,10 +187,11 @@ record ReplacementPolicy(PlanContext context) {
                                         .formatted(context.spec().name())));
     }
 
-    private Refuse replaceByHand(MemberView lost, ErrorCode code, String why) {
+    private Refuse manualReplacement(MemberView lost, ErrorCode code, String why) {
         return new Refuse(
                 code,
-                "%s, but the member is not replaced automatically: %s".formatted(what(lost), why),
+                "%s, but the member is not replaced automatically: %s"
+                        .formatted(describe(lost), why),
                 "quorate member replace %s -c %s"
                         .formatted(lost.member().label(), context.spec().name()));
     }

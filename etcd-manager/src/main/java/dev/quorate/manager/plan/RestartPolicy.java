@@ -28,31 +28,31 @@ import java.util.stream.Stream;
 record RestartPolicy(PlanContext context) {
     private static final int STARTS_MAX = 6;
     private static final Duration WINDOW = Duration.ofHours(1);
-    private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
-    private static final Duration PAUSE_MAX = Duration.ofMinutes(5);
+    private static final Duration BACKOFF_FIRST = Duration.ofSeconds(1);
+    private static final Duration BACKOFF_MAX = Duration.ofMinutes(5);
 
     /// A restart counts as failed if another one follows within this time.
-    private static final Duration SOON = Duration.ofMinutes(10);
+    private static final Duration FAILED_RESTART_WINDOW = Duration.ofMinutes(10);
 
-    private static final int VAIN_MAX = 12;
+    private static final int FAILED_RESTARTS_MAX = 12;
     private static final Duration DAY = Duration.ofDays(1);
-    private static final Duration SELDOM = Duration.ofHours(6);
+    private static final Duration CRASH_LOOP_RETRY = Duration.ofHours(6);
 
     /// The free space needed to retry after a full disk. etcd preallocates 64 MB for each WAL
     /// segment (`server/storage/wal/wal.go`, SegmentSizeBytes).
-    private static final long ROOM = 64L << 20;
+    private static final long FREE_BYTES_MIN = 64L << 20;
 
-    private static final Duration PAUSE_WITH_ROOM = Duration.ofSeconds(30);
+    private static final Duration BACKOFF_MAX_WITH_SPACE = Duration.ofSeconds(30);
 
     /// Returns the restart that is due, if any.
     Optional<Decision> next() {
-        return ended().stream()
+        return exited().stream()
                 .filter(this::mayTouch)
                 .filter(host -> !exhausted(host) && !context.now().isBefore(dueAt(host)))
                 .findFirst()
                 .map(host ->
-                        context.gate()
-                                .pass(
+                        context.guard()
+                                .check(
                                         new StartMember(
                                                 host.name(),
                                                 PlanContext.memberOf(host),
@@ -74,9 +74,9 @@ record RestartPolicy(PlanContext context) {
                 suspension(host).ifPresent(concerns::add);
             }
         }
-        for (var host : ended()) {
+        for (var host : exited()) {
             if (mayTouch(host)) {
-                concerns.add(exhausted(host) ? crashLoop(host) : pausing(host));
+                concerns.add(exhausted(host) ? crashLoop(host) : backingOff(host));
             }
         }
         return concerns;
@@ -90,10 +90,10 @@ record RestartPolicy(PlanContext context) {
     /// Returns the reason why automatic repair is suspended for this host's member. Suspensions
     /// follow the member, even if its host was renamed in the spec.
     Optional<Decision> suspension(HostView host) {
-        var remediation = context.history().vigil();
+        var remediation = context.history().remediation();
         var maintenance =
-                remediation.orders().maintenance().entrySet().stream()
-                        .filter(each -> each.getValue().holds(context.now()))
+                remediation.suspensions().maintenance().entrySet().stream()
+                        .filter(each -> each.getValue().activeAt(context.now()))
                         .filter(each ->
                                 hostOf(each.getValue().member())
                                         .orElse(each.getKey())
@@ -107,7 +107,7 @@ record RestartPolicy(PlanContext context) {
                                     .formatted(
                                             maintenance.get().member(),
                                             Text.time(maintenance.get().until()),
-                                            maintenance.get().person()),
+                                            maintenance.get().user()),
                             maintenance.get().until(),
                             true));
         }
@@ -145,7 +145,7 @@ record RestartPolicy(PlanContext context) {
                     what + ", and its host is unreachable",
                     "%s\n%s  # if the host is lost".formatted(start, replace));
         }
-        return seen.filter(known -> !known.mayServeAgain()).isPresent()
+        return seen.filter(known -> !known.canRecover()).isPresent()
                 ? new Refuse(
                         ErrorCode.STOPPED, what + ", and its data has since been lost", replace)
                 : new Refuse(ErrorCode.STOPPED, what, start);
@@ -159,7 +159,7 @@ record RestartPolicy(PlanContext context) {
 
     /// Lists the hosts whose members have exited. While there is quorum, [LearnerPlanner] handles
     /// learners.
-    private List<HostView> ended() {
+    private List<HostView> exited() {
         var quorum = context.view().quorum().held();
         return context.view().hosts().stream()
                 .filter(context::startable)
@@ -173,31 +173,31 @@ record RestartPolicy(PlanContext context) {
     }
 
     private List<Instant> starts(HostView host) {
-        return context.history().vigil().restarts().getOrDefault(host.name(), List.of());
+        return context.history().remediation().restarts().getOrDefault(host.name(), List.of());
     }
 
     private long recent(HostView host) {
-        return RemediationState.within(starts(host), WINDOW, context.now());
+        return RemediationState.countWithin(starts(host), WINDOW, context.now());
     }
 
     private boolean exhausted(HostView host) {
-        var factor = hasRoomAgain(host) ? 2L : 1L;
+        var factor = hasFreeSpace(host) ? 2L : 1L;
         return recent(host) >= STARTS_MAX * factor
-                || (inVain(host) >= VAIN_MAX * factor
-                        && context.now().isBefore(starts(host).getLast().plus(SELDOM)));
+                || (failedRestarts(host) >= FAILED_RESTARTS_MAX * factor
+                        && context.now().isBefore(starts(host).getLast().plus(CRASH_LOOP_RETRY)));
     }
 
     /// Counts the restarts in the last day that were soon followed by another.
-    private long inVain(HostView host) {
+    private long failedRestarts(HostView host) {
         var starts = starts(host);
         return IntStream.range(1, starts.size())
                 .filter(i -> starts.get(i - 1).isAfter(context.now().minus(DAY)))
-                .filter(i -> starts.get(i).isBefore(starts.get(i - 1).plus(SOON)))
+                .filter(i -> starts.get(i).isBefore(starts.get(i - 1).plus(FAILED_RESTART_WINDOW)))
                 .count();
     }
 
-    private static boolean hasRoomAgain(HostView host) {
-        return host.signs().freeBytes().orElse(0) >= ROOM;
+    private static boolean hasFreeSpace(HostView host) {
+        return host.diagnostics().freeBytes().orElse(0) >= FREE_BYTES_MIN;
     }
 
     private Instant dueAt(HostView host) {
@@ -205,15 +205,15 @@ record RestartPolicy(PlanContext context) {
         if (recent == 0) {
             return context.now();
         }
-        var pause = FIRST_PAUSE.multipliedBy(1L << (recent - 1));
-        var longest = hasRoomAgain(host) ? PAUSE_WITH_ROOM : PAUSE_MAX;
+        var pause = BACKOFF_FIRST.multipliedBy(1L << (recent - 1));
+        var longest = hasFreeSpace(host) ? BACKOFF_MAX_WITH_SPACE : BACKOFF_MAX;
         return starts(host).getLast().plus(pause.compareTo(longest) > 0 ? longest : pause);
     }
 
-    private Wait pausing(HostView host) {
+    private Wait backingOff(HostView host) {
         return new Wait(
                 "restarting %s after a backoff: it exited again%s"
-                        .formatted(PlanContext.memberOf(host), because(host)),
+                        .formatted(PlanContext.memberOf(host), cause(host)),
                 dueAt(host),
                 true);
     }
@@ -221,7 +221,7 @@ record RestartPolicy(PlanContext context) {
     private Refuse crashLoop(HostView host) {
         var member = PlanContext.memberOf(host);
         var name = context.spec().name();
-        var why = because(host);
+        var why = cause(host);
         return new Refuse(
                 ErrorCode.CRASH_LOOP,
                 "%s is crash-looping%s"
@@ -238,12 +238,12 @@ record RestartPolicy(PlanContext context) {
                                 .formatted(member, name));
     }
 
-    private static String because(HostView host) {
+    private static String cause(HostView host) {
         var why =
                 Stream.of(
-                                host.trouble().map(HostView.Trouble::text),
+                                host.exitCause().map(HostView.ExitCause::text),
                                 space(host),
-                                host.stranger().map(ProbeResult.ForeignCluster::told))
+                                host.foreignCluster().map(ProbeResult.ForeignCluster::describe))
                         .flatMap(Optional::stream)
                         .collect(Collectors.joining("; "));
         return why.isEmpty() ? "" : ": " + why;
@@ -252,13 +252,13 @@ record RestartPolicy(PlanContext context) {
     /// Describes low disk space, rounded up to a power of two so that the message stays stable
     /// between polls.
     private static Optional<String> space(HostView host) {
-        var free = host.signs().freeBytes();
-        if (free.isEmpty() || hasRoomAgain(host)) {
+        var free = host.diagnostics().freeBytes();
+        if (free.isEmpty() || hasFreeSpace(host)) {
             return Optional.empty();
         }
         var mebibytes = Math.max(1, 2 * Long.highestOneBit(free.getAsLong() >> 20));
         return Optional.of(
                 "less than %s free in %s"
-                        .formatted(Text.size(mebibytes << 20), host.host().dataDir()));
+                        .formatted(Text.size(mebibytes << 20), host.spec().dataDir()));
     }
 }

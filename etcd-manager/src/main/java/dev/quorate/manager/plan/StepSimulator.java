@@ -119,7 +119,7 @@ public final class StepSimulator {
         var list =
                 view.membership().map(Membership::confirmed).orElse(false)
                         ? view.membership()
-                        : founded(view);
+                        : bootstrapped(view);
         if (list.isEmpty()) {
             return view;
         }
@@ -147,7 +147,7 @@ public final class StepSimulator {
         var name =
                 view.hosts().stream()
                         .filter(HostView::running)
-                        .filter(host -> member.peerUrls().contains(host.host().peerUrl()))
+                        .filter(host -> member.peerUrls().contains(host.spec().peerUrl()))
                         .flatMap(host -> host.identity().stream())
                         .map(DataOwner::member)
                         .findFirst();
@@ -161,7 +161,7 @@ public final class StepSimulator {
                 : member;
     }
 
-    private static Optional<Membership> founded(ClusterView view) {
+    private static Optional<Membership> bootstrapped(ClusterView view) {
         var members = new ArrayList<Member>();
         for (var host : view.hosts()) {
             if (host.running() && host.identity().isPresent()) {
@@ -171,8 +171,8 @@ public final class StepSimulator {
                                         .flatMap(DataOwner::id)
                                         .orElse(new MemberId(PROJECTED_CLUSTER + members.size())),
                                 host.identity().get().member(),
-                                List.of(host.host().peerUrl()),
-                                List.of(host.host().clientUrl()),
+                                List.of(host.spec().peerUrl()),
+                                List.of(host.spec().clientUrl()),
                                 false));
             }
         }
@@ -185,7 +185,7 @@ public final class StepSimulator {
             HostView host, Membership list, Optional<MemberId> leader, long index) {
         var member =
                 list.members().stream()
-                        .filter(candidate -> candidate.peerUrls().contains(host.host().peerUrl()))
+                        .filter(candidate -> candidate.peerUrls().contains(host.spec().peerUrl()))
                         .findFirst();
         if (member.isEmpty() || !host.running() || host.data() != Data.PRESENT) {
             return host;
@@ -209,7 +209,7 @@ public final class StepSimulator {
                         List.of(),
                         List.of());
         return new HostView(
-                host.host(),
+                host.spec(),
                 host.reachable(),
                 host.identity(),
                 host.runningSince(),
@@ -279,7 +279,7 @@ public final class StepSimulator {
                 .map(gone ->
                         onHost(
                                 view,
-                                gone.host().name(),
+                                gone.spec().name(),
                                 host -> withAnswer(host, new NoResponse("removed"))))
                 .orElse(view);
     }
@@ -348,18 +348,18 @@ public final class StepSimulator {
                                                 record.id(),
                                                 Stage.STARTED));
         return new HostView(
-                host.host(),
+                host.spec(),
                 host.reachable(),
                 identity,
                 Optional.of(when),
                 Data.PRESENT,
                 Optional.empty(),
-                host.answer());
+                host.probe());
     }
 
     private static HostView stopped(HostView host) {
         return new HostView(
-                host.host(),
+                host.spec(),
                 host.reachable(),
                 host.identity(),
                 Optional.empty(),
@@ -374,24 +374,24 @@ public final class StepSimulator {
 
     private static HostView withData(HostView host, Optional<DataOwner> identity, Data data) {
         return new HostView(
-                host.host(),
+                host.spec(),
                 host.reachable(),
                 identity,
                 host.runningSince(),
                 data,
                 Optional.empty(),
-                host.answer());
+                host.probe());
     }
 
     private static HostView withAnswer(HostView host, ProbeResult answer) {
         return new HostView(
-                host.host(),
+                host.spec(),
                 host.reachable(),
                 host.identity(),
                 host.runningSince(),
                 host.data(),
-                host.trouble(),
+                host.exitCause(),
                 answer,
-                host.signs());
+                host.diagnostics());
     }
 }

@@ -14,19 +14,20 @@ record TeardownPlanner(PlanContext context) {
     Decision decide() {
         for (var host : context.view().hosts()) {
             if (!host.reachable()) {
-                return context.unseen(host, "cannot confirm that no member is running on host %s");
+                return context.inspectionFailed(
+                        host, "cannot confirm that no member is running on host %s");
             }
             if (host.running() && owned(host)) {
-                return context.gate()
-                        .passUnguarded(
+                return context.guard()
+                        .allow(
                                 new StopMember(host.name(), PlanContext.memberOf(host)),
                                 "the cluster is being destroyed");
             }
         }
         for (var host : context.view().hosts()) {
             if (owned(host)) {
-                return context.gate()
-                        .passUnguarded(
+                return context.guard()
+                        .allow(
                                 new QuarantineData(
                                         host.name(), PlanContext.memberOf(host), "destroyed"),
                                 host.data() == Data.NONE

@@ -24,11 +24,13 @@ public final class VersionChangeGuard {
         var asBefore =
                 "set version: %s in $QUORATE_HOME/clusters/%s/cluster.yaml"
                         .formatted(had, written.name());
-        return EtcdVersion.reported(had).filter(written.version()::takesDataOf).isEmpty()
+        return EtcdVersion.reported(had).filter(written.version()::canStartOnDataFrom).isEmpty()
                 ? asBefore
                 : asBefore
                         + "\nquorate restore plan -c %1$s --latest --as NAME --local %3$d --etcd-version %2$s  # to move to a new cluster on etcd %2$s"
                                 .formatted(
-                                        written.name(), written.version(), written.membersAnew());
+                                        written.name(),
+                                        written.version(),
+                                        written.membersForNewCluster());
     }
 }

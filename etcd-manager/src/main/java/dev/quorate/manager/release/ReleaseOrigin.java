@@ -29,7 +29,7 @@ public enum ReleaseOrigin {
         return label;
     }
 
-    static Optional<ReleaseOrigin> labelled(String label) {
+    static Optional<ReleaseOrigin> fromLabel(String label) {
         return Arrays.stream(values()).filter(o -> o.label.equals(label)).findFirst();
     }
 }

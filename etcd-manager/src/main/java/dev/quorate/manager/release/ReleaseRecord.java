@@ -57,7 +57,7 @@ public record ReleaseRecord(
     }
 
     private Optional<EtcdBinaries> binaries(Path directory, EtcdVersion version) {
-        return ReleaseOrigin.labelled(source)
+        return ReleaseOrigin.fromLabel(source)
                 .map(origin ->
                         new EtcdBinaries(
                                 version,

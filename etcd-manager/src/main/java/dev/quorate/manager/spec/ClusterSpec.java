@@ -45,9 +45,9 @@ public record ClusterSpec(
     ///
     /// @param dataLost the grace period for missing or corrupt data on a reachable host
     /// @param hostLost the grace period for an unreachable host
-    /// @param perDayMax the maximum number of replacements in 24 hours
+    /// @param maxPerDay the maximum number of replacements in 24 hours
     public record ReplacementSettings(
-            boolean automatic, Duration dataLost, Duration hostLost, int perDayMax) {}
+            boolean automatic, Duration dataLost, Duration hostLost, int maxPerDay) {}
 
     /// @param store the backup store; empty for `store` in the state directory
     /// @param recipients age public keys to encrypt backups for; empty disables encryption
@@ -94,7 +94,7 @@ public record ClusterSpec(
     public record RetentionSettings(int keep, Duration window, int daily, int weekly) {}
 
     /// @param sharePercent the percentage of stored data to verify per run, round-robin; 1 to 100
-    public record VerificationSettings(CronSchedule timetable, int sharePercent) {}
+    public record VerificationSettings(CronSchedule schedule, int sharePercent) {}
 
     /// Recovery objectives. A missed objective raises an alert.
     ///
@@ -107,7 +107,7 @@ public record ClusterSpec(
 
     /// Returns the size of a cluster that replaces this one. An even size is rounded down, which
     /// tolerates the same number of failures.
-    public int membersAnew() {
+    public int membersForNewCluster() {
         return (members - 1) | 1;
     }
 

@@ -17,21 +17,21 @@ public record ClusterEvent(
         String code,
         String text,
         String remedy,
-        String person,
+        String user,
         Optional<Instant> endedAt) {
     private static final int FORMAT = 1;
 
-    public static ClusterEvent of(Instant at, String kind, String text, String person) {
-        return new ClusterEvent(FORMAT, at, kind, "", text, "", person, Optional.empty());
+    public static ClusterEvent of(Instant at, String kind, String text, String user) {
+        return new ClusterEvent(FORMAT, at, kind, "", text, "", user, Optional.empty());
     }
 
     public static ClusterEvent refusal(
-            Instant at, String code, String text, String remedy, String person) {
-        return new ClusterEvent(FORMAT, at, "refuse", code, text, remedy, person, Optional.empty());
+            Instant at, String code, String text, String remedy, String user) {
+        return new ClusterEvent(FORMAT, at, "refuse", code, text, remedy, user, Optional.empty());
     }
 
     public ClusterEvent ended(Instant when) {
-        return new ClusterEvent(format, at, kind, code, text, remedy, person, Optional.of(when));
+        return new ClusterEvent(format, at, kind, code, text, remedy, user, Optional.of(when));
     }
 
     /// Returns whether this is the open event that `end` closes.

@@ -27,21 +27,21 @@ public interface ClusterState {
     void writeAppliedIndexes(Map<MemberId, Long> indexes) throws IOException;
 
     /// Returns the pause and maintenance settings.
-    Suspensions orders() throws IOException;
+    Suspensions suspensions() throws IOException;
 
     /// Returns the conditions of unhealthy members.
-    Map<MemberId, MemberCondition> ailments() throws IOException;
+    Map<MemberId, MemberCondition> conditions() throws IOException;
 
-    void writeAilments(Map<MemberId, MemberCondition> conditions) throws IOException;
+    void writeConditions(Map<MemberId, MemberCondition> conditions) throws IOException;
 
     /// Returns the daemon's last decision.
-    Optional<ReconcileStatus> watchNote() throws IOException;
+    Optional<ReconcileStatus> reconcileStatus() throws IOException;
 
     void write(ReconcileStatus status) throws IOException;
 
     /// Appends an event to the event log.
-    void enter(ClusterEvent entry) throws IOException;
+    void append(ClusterEvent entry) throws IOException;
 
     /// Returns the waits and refusals in the event log that have not ended.
-    List<ClusterEvent> lasting() throws IOException;
+    List<ClusterEvent> ongoingEvents() throws IOException;
 }

@@ -19,9 +19,9 @@ import java.util.stream.Collectors;
 
 /// The write-ahead journal of a cluster's operations. Each entry is durable before the step that it
 /// announces takes effect.
-public record Journal(JournalStorage pages) {
+public record Journal(JournalStorage storage) {
     private static final String KIND = "kind";
-    private static final String PERSON = "user";
+    private static final String USER = "user";
     private static final DateTimeFormatter STAMP =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss.SSS'Z'", Locale.ROOT)
                     .withZone(ZoneOffset.UTC);
@@ -38,7 +38,7 @@ public record Journal(JournalStorage pages) {
         void append(String operation, JournalEntry entry) throws IOException;
 
         /// Truncates a partial entry left by an interrupted append.
-        void mend(String operation) throws IOException;
+        void truncateTornEntry(String operation) throws IOException;
     }
 
     /// An operation and its journal entries.
@@ -66,7 +66,7 @@ public record Journal(JournalStorage pages) {
         }
 
         /// Returns whether the operation reached the requested state.
-        public boolean fulfilled() {
+        public boolean succeeded() {
             return closed() && !end().voters().isEmpty();
         }
 
@@ -112,24 +112,24 @@ public record Journal(JournalStorage pages) {
             return entries.getFirst().evidence().getOrDefault("command", kind());
         }
 
-        public String person() {
-            return entries.getFirst().evidence().getOrDefault(PERSON, "");
+        public String user() {
+            return entries.getFirst().evidence().getOrDefault(USER, "");
         }
 
         /// Returns the user who finished the operation after an interruption, or an empty string.
         public String endedBy() {
-            return closed() ? end().evidence().getOrDefault(PERSON, "") : "";
+            return closed() ? end().evidence().getOrDefault(USER, "") : "";
         }
     }
 
     /// Returns all operations, oldest first.
     public List<Operation> operations() throws IOException {
-        return pages.operations();
+        return storage.operations();
     }
 
     /// Returns a value that changes whenever an entry is added.
     public String stamp() throws IOException {
-        return pages.stamp();
+        return storage.stamp();
     }
 
     /// Returns the latest planned operation that has not been closed.
@@ -159,7 +159,7 @@ public record Journal(JournalStorage pages) {
             long epoch,
             Instant now)
             throws IOException {
-        var evidence = new HashMap<>(Map.of(PERSON, user, "command", command));
+        var evidence = new HashMap<>(Map.of(USER, user, "command", command));
         members.ifPresent(wanted -> evidence.put(JournalEntry.MEMBERS, wanted.toString()));
         var writer = new Writer(id, 0, epoch, Map.of());
         writer.append(
@@ -180,7 +180,7 @@ public record Journal(JournalStorage pages) {
                 Optional.empty(),
                 Optional.empty(),
                 "",
-                Map.of(KIND, kind, PERSON, user, "command", command),
+                Map.of(KIND, kind, USER, user, "command", command),
                 now);
         return writer;
     }
@@ -228,12 +228,12 @@ public record Journal(JournalStorage pages) {
 
     /// Resumes an interrupted operation and records who finishes it.
     public Writer resume(Operation operation, long epoch, String user) throws IOException {
-        return resume(operation, epoch, Map.of(PERSON, user));
+        return resume(operation, epoch, Map.of(USER, user));
     }
 
     private Writer resume(Operation operation, long epoch, Map<String, String> closingEvidence)
             throws IOException {
-        pages.mend(operation.id());
+        storage.truncateTornEntry(operation.id());
         return new Writer(
                 operation.id(), operation.entries().getLast().seq(), epoch, closingEvidence);
     }
@@ -345,7 +345,7 @@ public record Journal(JournalStorage pages) {
                             step,
                             reason,
                             evidence);
-            pages.append(id, entry);
+            storage.append(id, entry);
             seq++;
             written.add(entry);
         }

@@ -18,7 +18,7 @@ import java.util.Optional;
 /// effect and stops if it has lost the lock.
 public interface LockManager {
     /// A holder without a heartbeat for this long is considered hung.
-    Duration SILENCE_MAX = Duration.ofSeconds(3);
+    Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(3);
 
     /// Takes a lock without waiting.
     ///
@@ -56,8 +56,8 @@ public interface LockManager {
                 ErrorCode.CLUSTER_BUSY,
                 "the cluster is locked: %s by %s (pid %d, since %s)"
                         .formatted(
-                                holder.what(),
-                                holder.person(),
+                                holder.command(),
+                                holder.user(),
                                 holder.pid(),
                                 Text.time(holder.since())),
                 "Nothing was changed.",
@@ -68,12 +68,12 @@ public interface LockManager {
     }
 
     /// Returns the error for a holder that has lost its lock.
-    static OperatorException overtaken() {
+    static OperatorException lockLost() {
         return new OperatorException(
                 Failure.BUSY,
                 ErrorCode.LOCK_LOST,
                 "lost the lock: another process took over after %s without a heartbeat"
-                        .formatted(Text.duration(SILENCE_MAX)),
+                        .formatted(Text.duration(HEARTBEAT_TIMEOUT)),
                 "The next step was not started.",
                 "quorate cluster history NAME");
     }
@@ -85,28 +85,28 @@ public interface LockManager {
         /// Protects writing and deleting backups.
         BACKUP,
         /// Protects verification and drills, which therefore never block a snapshot.
-        REVIEW
+        VERIFY
     }
 
     /// The process that holds or requests a lock.
     ///
-    /// @param what its command line or task
+    /// @param command its command line or task
     /// @param started distinguishes the process from a later one with the same pid; empty if
     ///   unavailable
     /// @param namespace the pid namespace
     /// @param yields whether it yields the lock to commands, as the daemon does
     record Holder(
-            String what,
+            String command,
             long pid,
             Optional<ProcessStart> started,
             String namespace,
-            String person,
+            String user,
             boolean yields,
             long epoch,
             Instant since,
             boolean released) {
-        public Holder letGo() {
-            return new Holder(what, pid, started, namespace, person, yields, epoch, since, true);
+        public Holder asReleased() {
+            return new Holder(command, pid, started, namespace, user, yields, epoch, since, true);
         }
     }
 

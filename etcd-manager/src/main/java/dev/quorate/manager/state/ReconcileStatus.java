@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 /// @param remedy the next commands for the operator, one per line; may be empty
 /// @param since the time at which the decision was first made
 /// @param until the time at which the decision expires
-/// @param standing all outstanding refusals and waits, possibly including this one
+/// @param outstanding all outstanding refusals and waits, possibly including this one
 public record ReconcileStatus(
         int format,
         String kind,
@@ -22,11 +22,11 @@ public record ReconcileStatus(
         String remedy,
         Instant since,
         Optional<Instant> until,
-        List<ReconcileStatus> standing) {
+        List<ReconcileStatus> outstanding) {
     private static final int FORMAT = 1;
 
     public ReconcileStatus {
-        standing = List.copyOf(standing);
+        outstanding = List.copyOf(outstanding);
     }
 
     public static ReconcileStatus of(
@@ -44,21 +44,22 @@ public record ReconcileStatus(
     }
 
     public ReconcileStatus since(Instant begun) {
-        return new ReconcileStatus(format, kind, code, text, remedy, begun, until, standing);
+        return new ReconcileStatus(format, kind, code, text, remedy, begun, until, outstanding);
     }
 
     /// Returns whether the decision has expired.
-    public boolean over(Instant now) {
+    public boolean expired(Instant now) {
         return until.filter(end -> !now.isBefore(end)).isPresent();
     }
 
     /// Returns whether both report the same decision, ignoring times.
-    public boolean says(ReconcileStatus other) {
+    public boolean sameDecision(ReconcileStatus other) {
         return kind.equals(other.kind) && code.equals(other.code) && text.equals(other.text);
     }
 
     /// Returns this decision and the other outstanding ones.
     public Stream<ReconcileStatus> all() {
-        return Stream.concat(Stream.of(this), standing.stream().filter(other -> !other.says(this)));
+        return Stream.concat(
+                Stream.of(this), outstanding.stream().filter(other -> !other.sameDecision(this)));
     }
 }

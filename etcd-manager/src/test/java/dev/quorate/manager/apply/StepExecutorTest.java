@@ -146,7 +146,7 @@ class StepExecutorTest {
                                             step,
                                             view,
                                             () -> {
-                                                throw LockManager.overtaken();
+                                                throw LockManager.lockLost();
                                             }))
                     .isInstanceOfSatisfying(
                             OperatorException.class,
@@ -206,7 +206,7 @@ class StepExecutorTest {
         var changer = new MembershipChanger(new Removing(Duration.ZERO));
         var seen = view("c-1");
         var foreign =
-                seen.hosts().stream().map(at -> at.answering(new ForeignCluster(0xbad, CLUSTER)));
+                seen.hosts().stream().map(at -> at.withProbe(new ForeignCluster(0xbad, CLUSTER)));
 
         assertThat(changer.unawareOf(added, seen)).contains("c-1");
         assertThat(
@@ -231,7 +231,7 @@ class StepExecutorTest {
                         view("c-1"),
                         () -> {
                             if (checks.incrementAndGet() > 1) {
-                                throw LockManager.overtaken();
+                                throw LockManager.lockLost();
                             }
                         });
 
@@ -285,7 +285,7 @@ class StepExecutorTest {
     }
 
     private static Member member(MemberId id, String name, HostView at) {
-        return new Member(id, name, List.of(at.host().peerUrl()), List.of(), false);
+        return new Member(id, name, List.of(at.spec().peerUrl()), List.of(), false);
     }
 
     /// Simulates two voters, one of which can be removed.
@@ -366,7 +366,7 @@ class StepExecutorTest {
         }
 
         @Override
-        public void place(HostSpec host, Path preparedMember) {
+        public void installData(HostSpec host, Path preparedMember) {
             throw new UnsupportedOperationException();
         }
     }

@@ -29,13 +29,13 @@ class ActionAgesTest {
 
     /// Returns the apparent age of one replacement.
     private List<Duration> seen(Instant replacedAt, Instant now) {
-        var dated = ages.dated(vigil(replacedAt), now);
+        var dated = ages.dated(remediation(replacedAt), now);
         assertThat(dated.restarts().get("h1")).isEqualTo(dated.replacements());
         return dated.replacements().stream().map(at -> Duration.between(at, now)).toList();
     }
 
     /// Returns a state with one restart and one replacement.
-    private static RemediationState vigil(Instant at) {
+    private static RemediationState remediation(Instant at) {
         return new RemediationState(
                 Map.of(),
                 Map.of("h1", List.of(at)),
@@ -66,19 +66,19 @@ class ActionAgesTest {
     /// Occasional exits must not use up the restart limit.
     @Test
     void forgetsRestartsOfRecoveredMember() {
-        var remediation = vigil(NOON);
-        ages.see(looks(NOON, true));
+        var remediation = remediation(NOON);
+        ages.observe(observe(NOON, true));
         pass(Duration.ofMinutes(9));
-        ages.see(looks(NOON, true));
+        ages.observe(observe(NOON, true));
         assertThat(ages.dated(remediation, NOON).restarts().get("h1")).hasSize(1);
 
         pass(Duration.ofMinutes(1));
-        ages.see(looks(NOON, false));
+        ages.observe(observe(NOON, false));
         assertThat(ages.dated(remediation, NOON).restarts().get("h1"))
                 .as("running but not healthy")
                 .hasSize(1);
 
-        ages.see(looks(NOON, true));
+        ages.observe(observe(NOON, true));
         pass(Duration.ofSeconds(1));
         assertThat(ages.dated(remediation, NOON).restarts().get("h1")).isEmpty();
         assertThat(ages.dated(remediation, NOON).replacements()).hasSize(1);
@@ -87,15 +87,15 @@ class ActionAgesTest {
     @Test
     void crashLoopingMemberNeverCountsAsRecovered() {
         for (var i = 0; i < 9; i++) {
-            ages.see(looks(NOON.plusSeconds(i), true));
+            ages.observe(observe(NOON.plusSeconds(i), true));
             pass(Duration.ofMinutes(5));
         }
 
-        assertThat(ages.dated(vigil(NOON), NOON).restarts().get("h1")).hasSize(1);
+        assertThat(ages.dated(remediation(NOON), NOON).restarts().get("h1")).hasSize(1);
     }
 
     /// Returns a cluster with one member.
-    private static ClusterView looks(Instant runningSince, boolean serves) {
+    private static ClusterView observe(Instant runningSince, boolean serves) {
         var said =
                 new Answered(
                         new MemberId(1),

@@ -67,13 +67,12 @@ class ClusterContextTest {
                 var lock = cluster.lock(Role.OPERATION, "scale", "ann")) {
             var context = cluster.context();
             context.open(request(intent), spec, lock);
-            var goingOn =
-                    new Request(intent, "it", ClusterReconciler.PERSON, Duration.ofMinutes(1));
+            var goingOn = new Request(intent, "it", ClusterReconciler.USER, Duration.ofMinutes(1));
             context.open(goingOn, spec, lock).writer().close("3/3 members healthy", Instant.now());
 
             assertThat(cluster.state().journal().operations())
-                    .extracting(Operation::person, Operation::endedBy)
-                    .containsExactly(tuple("ann", ClusterReconciler.PERSON));
+                    .extracting(Operation::user, Operation::endedBy)
+                    .containsExactly(tuple("ann", ClusterReconciler.USER));
         }
     }
 
@@ -110,12 +109,12 @@ class ClusterContextTest {
             var context = cluster.context();
             var begun = context.open(create, spec, lock).writer().id();
 
-            assertThatThrownBy(() -> context.requireFree(new Intent.Reconcile()))
+            assertThatThrownBy(() -> context.requireNoBlockingOperation(new Intent.Reconcile()))
                     .isInstanceOfSatisfying(
                             OperatorException.class,
                             refused -> assertThat(refused.code()).isEqualTo(ErrorCode.UNFINISHED));
-            context.requireFree(create.intent());
-            context.requireFree(new Intent.Destroy());
+            context.requireNoBlockingOperation(create.intent());
+            context.requireNoBlockingOperation(new Intent.Destroy());
             assertThat(context.open(create, spec.withMembers(5), lock).writer().id())
                     .isEqualTo(begun);
         }
@@ -129,12 +128,14 @@ class ClusterContextTest {
                 var lock = cluster.lock(Role.OPERATION, "destroy", "ann")) {
             var context = cluster.context();
             context.open(request(new Intent.Destroy()), spec, lock);
-            assertThatThrownBy(() -> context.requireFree(new Intent.Reconcile()))
+            assertThatThrownBy(() -> context.requireNoBlockingOperation(new Intent.Reconcile()))
                     .as("the cluster was never bootstrapped")
                     .isInstanceOf(OperatorException.class);
 
             cluster.state().write(cluster.record().in(State.DESTROYING));
-            assertThatThrownBy(() -> context.requireFree(new Intent.Restart(List.of("h1"), false)))
+            assertThatThrownBy(() ->
+                            context.requireNoBlockingOperation(
+                                    new Intent.Restart(List.of("h1"), false)))
                     .isInstanceOfSatisfying(
                             OperatorException.class,
                             refused ->
@@ -178,7 +179,7 @@ class ClusterContextTest {
                             meanwhile,
                             context.etcd(),
                             context.hosts(),
-                            context.sideBySide(),
+                            context.fanOut(),
                             context.certificates(),
                             context.clock())
                     .run(

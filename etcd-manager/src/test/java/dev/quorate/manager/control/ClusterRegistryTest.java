@@ -66,8 +66,8 @@ class ClusterRegistryTest {
         destroy();
         var given = prepare();
 
-        assertThat(clusters().keepingItsPlace(spec, given)).isEqualTo(given);
-        assertThat(clusters().keepingItsPlace(spec, spec)).isEqualTo(spec);
+        assertThat(clusters().keepingAssignedStore(spec, given)).isEqualTo(given);
+        assertThat(clusters().keepingAssignedStore(spec, spec)).isEqualTo(spec);
     }
 
     /// Existing clients must trust the restored cluster.
@@ -75,7 +75,7 @@ class ClusterRegistryTest {
     void reusesCasOfDestroyedClusterWithSameName() throws Exception {
         prepare();
         var own = stateDirectory.cluster("c").orElseThrow().pki();
-        var authority = ClusterPki.open(own).peerAuthorityCertificate();
+        var authority = ClusterPki.open(own).peerCaCertificate();
         destroy();
 
         assertThatExceptionOfType(OperatorException.class)
@@ -83,7 +83,7 @@ class ClusterRegistryTest {
                         clusters().prepare(spec, "", Optional.of(directory.resolve("nowhere"))));
         assertThat(stateDirectory.cluster("c")).as("nothing was changed").isPresent();
         try (var next = clusters().prepare(spec, "", Optional.of(own))) {
-            assertThat(next.pki().peerAuthorityCertificate()).isEqualTo(authority);
+            assertThat(next.pki().peerCaCertificate()).isEqualTo(authority);
         }
     }
 
@@ -148,11 +148,11 @@ class ClusterRegistryTest {
         }
         assertThatExceptionOfType(OperatorException.class)
                 .as("choosing free ports requires all specs")
-                .isThrownBy(() -> clusters().specifications())
+                .isThrownBy(() -> clusters().specs())
                 .withMessageContaining("the ports of cluster other")
                 .satisfies(unknown ->
                         assertThat(unknown.remedy()).contains("correct " + file, "-f FILE"));
-        assertThat(clusters().readableSpecifications())
+        assertThat(clusters().readableSpecs())
                 .as("drills are short-lived")
                 .extracting(ClusterSpec::name)
                 .containsExactly("c");
@@ -168,10 +168,10 @@ class ClusterRegistryTest {
                 .prepare(drill, "", Optional.empty())
                 .close();
 
-        assertThat(clusters().specifications())
+        assertThat(clusters().specs())
                 .extracting(ClusterSpec::hosts)
                 .containsExactly(spec.hosts(), drill.hosts());
-        assertThat(clusters().readableSpecifications())
+        assertThat(clusters().readableSpecs())
                 .extracting(ClusterSpec::hosts)
                 .containsExactly(spec.hosts(), drill.hosts());
     }

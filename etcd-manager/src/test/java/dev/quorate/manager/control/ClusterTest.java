@@ -48,7 +48,7 @@ class ClusterTest {
             var seen = cluster.state().appliedIndexes();
 
             assertThat(cluster.observe(Duration.ofSeconds(10)).hosts())
-                    .allMatch(at -> at.trouble().isEmpty());
+                    .allMatch(at -> at.exitCause().isEmpty());
             assertThat(cluster.preview(start, spec).steps()).isNotEmpty();
             assertThat(cluster.history(start, seen).appliedIndexes())
                     .isEqualTo(seen)
@@ -71,7 +71,7 @@ class ClusterTest {
                     created.state(),
                     new ClusterPorts(
                             new GrpcEtcd(Cluster.tls(created.pki())),
-                            new GoingOn(created.state(), created.owner()),
+                            new ProgressingHost(created.state(), created.owner()),
                             FanOut.threads(1),
                             Clock.of(clock)));
         }
@@ -79,7 +79,7 @@ class ClusterTest {
 
     /// A host whose member has exited. Another process starts it during the observation and records
     /// its progress.
-    private record GoingOn(FileClusterState records, ExpectedOwner owner) implements Host {
+    private record ProgressingHost(FileClusterState records, ExpectedOwner owner) implements Host {
         @Override
         public HostFacts inspect(HostSpec host) throws IOException {
             long end = records.appliedIndexes().getOrDefault(MEMBER, 0L);
@@ -131,7 +131,7 @@ class ClusterTest {
         }
 
         @Override
-        public void place(HostSpec host, Path preparedMember) {
+        public void installData(HostSpec host, Path preparedMember) {
             throw new UnsupportedOperationException();
         }
     }

@@ -39,20 +39,20 @@ class ConditionTrackerTest {
         var tracker = ConditionTracker.of(state, () -> 0);
 
         assertThatExceptionOfType(OperatorException.class)
-                .isThrownBy(tracker::recall)
+                .isThrownBy(tracker::load)
                 .withMessageContaining(file + " is corrupt")
                 .satisfies(
                         damaged -> assertThat(damaged.remedy()).contains("\nrm " + file + "  #"));
 
         Files.delete(file);
-        tracker.recall();
+        tracker.load();
         assertThat(tracker.indexes()).isEmpty();
     }
 
     @Test
     void rewritesCorruptIndexFileFromMemory() throws IOException {
         var tracker = ConditionTracker.of(state, () -> 0);
-        tracker.recall();
+        tracker.load();
         tracker.indexes().put(OTHER, 9L);
         Files.writeString(file, "torn");
 

@@ -37,7 +37,7 @@ class EventRecorderTest {
     }
 
     /// Returns the recorder of a newly started daemon.
-    private EventRecorder notes() throws IOException {
+    private EventRecorder events() throws IOException {
         return EventRecorder.of(state, ReconcileListener.NONE);
     }
 
@@ -47,35 +47,35 @@ class EventRecorderTest {
 
     @Test
     void recordsRepeatedDecisionOnceAcrossDaemonRestarts() throws IOException {
-        var first = notes();
+        var first = events();
         refuse(first, AT);
         refuse(first, AT.plusSeconds(2));
-        refuse(notes(), AT.plusSeconds(4));
+        refuse(events(), AT.plusSeconds(4));
 
-        assertThat(state.chronicle().entries()).containsExactly(PAUSED);
-        assertThat(state.watchNote().orElseThrow().since()).isEqualTo(AT);
+        assertThat(state.eventLog().entries()).containsExactly(PAUSED);
+        assertThat(state.reconcileStatus().orElseThrow().since()).isEqualTo(AT);
     }
 
     @Test
     void recordsEndOfRefusalButNoEventForHealth() throws IOException {
-        refuse(notes(), AT);
-        notes().healthy("3/3 members healthy", AT.plusSeconds(9));
+        refuse(events(), AT);
+        events().healthy("3/3 members healthy", AT.plusSeconds(9));
 
-        assertThat(state.chronicle().entries()).containsExactly(PAUSED.ended(AT.plusSeconds(9)));
-        assertThat(state.watchNote().orElseThrow().kind()).isEqualTo("healthy");
+        assertThat(state.eventLog().entries()).containsExactly(PAUSED.ended(AT.plusSeconds(9)));
+        assertThat(state.reconcileStatus().orElseThrow().kind()).isEqualTo("healthy");
     }
 
     /// A power loss can corrupt the status file, which must not stop the daemon.
     @Test
     void toleratesCorruptStatusFile() throws IOException {
-        refuse(notes(), AT);
+        refuse(events(), AT);
         Files.writeString(state.directory().resolve("records/reconcile-status.json"), "torn");
-        assertThat(state.watchNote()).isEmpty();
+        assertThat(state.reconcileStatus()).isEmpty();
 
-        notes().healthy("3/3 members healthy", AT.plusSeconds(9));
+        events().healthy("3/3 members healthy", AT.plusSeconds(9));
 
-        assertThat(state.watchNote().orElseThrow().kind()).isEqualTo("healthy");
-        assertThat(state.chronicle().entries()).containsExactly(PAUSED.ended(AT.plusSeconds(9)));
+        assertThat(state.reconcileStatus().orElseThrow().kind()).isEqualTo("healthy");
+        assertThat(state.eventLog().entries()).containsExactly(PAUSED.ended(AT.plusSeconds(9)));
     }
 
     @Test
@@ -90,28 +90,29 @@ class EventRecorderTest {
                         dev.quorate.ErrorCode.NOSPACE,
                         "the database is full",
                         "delete what is not needed");
-        var events = notes();
-        events.standing(List.of(drift), AT);
-        events.refused(drift.code().name(), drift.hazard(), drift.remedy(), AT);
+        var events = events();
+        events.outstanding(List.of(drift), AT);
+        events.refused(drift.code().name(), drift.problem(), drift.remedy(), AT);
         events.acting("start c-1", AT.plusSeconds(5));
         events.awaiting("waiting for c-1 to become healthy", AT.plusSeconds(6), AT.plusSeconds(60));
-        var next = notes();
-        next.standing(List.of(full, drift), AT.plusSeconds(9));
-        next.refused(full.code().name(), full.hazard(), full.remedy(), AT.plusSeconds(9));
+        var next = events();
+        next.outstanding(List.of(full, drift), AT.plusSeconds(9));
+        next.refused(full.code().name(), full.problem(), full.remedy(), AT.plusSeconds(9));
         next.acting("start c-3", AT.plusSeconds(20));
 
-        var said = state.watchNote().orElseThrow();
+        var said = state.reconcileStatus().orElseThrow();
         assertThat(said.all())
                 .extracting(ReconcileStatus::code)
                 .containsExactly("", "NOSPACE", "DRIFT");
 
-        next.standing(List.of(drift), AT.plusSeconds(30));
-        next.refused(drift.code().name(), drift.hazard(), drift.remedy(), AT.plusSeconds(30));
+        next.outstanding(List.of(drift), AT.plusSeconds(30));
+        next.refused(drift.code().name(), drift.problem(), drift.remedy(), AT.plusSeconds(30));
 
-        assertThat(state.watchNote().orElseThrow().since()).isEqualTo(AT);
-        assertThat(state.chronicle().entries())
+        assertThat(state.reconcileStatus().orElseThrow().since()).isEqualTo(AT);
+        assertThat(state.eventLog().entries())
                 .containsExactly(
-                        ClusterEvent.refusal(AT, "DRIFT", drift.hazard(), drift.remedy(), "daemon"),
+                        ClusterEvent.refusal(
+                                AT, "DRIFT", drift.problem(), drift.remedy(), "daemon"),
                         ClusterEvent.of(
                                         AT.plusSeconds(6),
                                         "wait",
@@ -121,7 +122,7 @@ class EventRecorderTest {
                         ClusterEvent.refusal(
                                         AT.plusSeconds(9),
                                         "NOSPACE",
-                                        full.hazard(),
+                                        full.problem(),
                                         full.remedy(),
                                         "daemon")
                                 .ended(AT.plusSeconds(30)));
@@ -129,18 +130,18 @@ class EventRecorderTest {
 
     @Test
     void recordsFlappingMemberOnlyTwice() throws IOException {
-        var events = notes();
+        var events = events();
         for (var second = 0; second < 60; second += 6) {
             var now = AT.plusSeconds(second);
             events.awaiting("waiting for c-2 to become healthy", now, now.plusSeconds(60));
             events.healthy("3/3 members healthy", now.plusSeconds(3));
         }
-        assertThat(state.watchNote().orElseThrow().since()).isEqualTo(AT.plusSeconds(6));
+        assertThat(state.reconcileStatus().orElseThrow().since()).isEqualTo(AT.plusSeconds(6));
 
         events.healthy("3/3 members healthy", AT.plusSeconds(64));
 
-        assertThat(state.watchNote().orElseThrow().kind()).isEqualTo("healthy");
-        assertThat(state.chronicle().entries())
+        assertThat(state.reconcileStatus().orElseThrow().kind()).isEqualTo("healthy");
+        assertThat(state.eventLog().entries())
                 .containsExactly(
                         ClusterEvent.of(AT, "wait", "waiting for c-2 to become healthy", "daemon")
                                 .ended(AT.plusSeconds(3)),
@@ -154,7 +155,7 @@ class EventRecorderTest {
 
     @Test
     void flappingMemberDoesNotEndOngoingRefusal() throws IOException {
-        var events = notes();
+        var events = events();
         refuse(events, AT.minusSeconds(600));
         for (var second = 0; second < 60; second += 6) {
             var now = AT.plusSeconds(second);
@@ -162,8 +163,8 @@ class EventRecorderTest {
             refuse(events, now.plusSeconds(3));
         }
 
-        assertThat(state.watchNote().orElseThrow().code()).isEqualTo("PAUSED");
-        assertThat(state.chronicle().entries())
+        assertThat(state.reconcileStatus().orElseThrow().code()).isEqualTo("PAUSED");
+        assertThat(state.eventLog().entries())
                 .containsExactly(
                         paused(AT.minusSeconds(600)).ended(AT),
                         ClusterEvent.of(AT, "wait", "waiting for c-2 to become healthy", "daemon")
@@ -182,22 +183,22 @@ class EventRecorderTest {
     /// applies.
     @Test
     void recordsLongWaitAfterRefusal() throws IOException {
-        var events = notes();
+        var events = events();
         var until = AT.plusSeconds(900);
         refuse(events, AT.minusSeconds(4));
         events.awaiting("waiting for c-4", AT.minusSeconds(2), until);
         refuse(events, AT);
 
         events.awaiting("waiting for c-4", AT.plusSeconds(2), until);
-        assertThat(state.watchNote().orElseThrow().code()).isEqualTo("PAUSED");
+        assertThat(state.reconcileStatus().orElseThrow().code()).isEqualTo("PAUSED");
 
         events.awaiting("waiting for c-4", AT.plusSeconds(60), until);
-        assertThat(state.watchNote().orElseThrow().text()).isEqualTo("waiting for c-4");
+        assertThat(state.reconcileStatus().orElseThrow().text()).isEqualTo("waiting for c-4");
     }
 
     @Test
     void recordsNewRefusalImmediatelyDespiteFlapping() throws IOException {
-        var events = notes();
+        var events = events();
         for (var second = 0; second < 12; second += 6) {
             var now = AT.plusSeconds(second);
             events.awaiting("waiting for c-2 to become healthy", now, now.plusSeconds(60));
@@ -205,17 +206,17 @@ class EventRecorderTest {
         }
         refuse(events, AT.plusSeconds(10));
 
-        assertThat(state.watchNote().orElseThrow().code()).isEqualTo("PAUSED");
+        assertThat(state.reconcileStatus().orElseThrow().code()).isEqualTo("PAUSED");
     }
 
     @Test
     void frozenDaemonRespectsStatusWrittenBySuccessor() throws IOException {
-        var frozen = notes();
+        var frozen = events();
         frozen.waiting("c-2 exited", AT.minusSeconds(60), Optional.empty());
-        refuse(notes(), AT);
+        refuse(events(), AT);
         refuse(frozen, AT.plusSeconds(5));
 
-        assertThat(state.chronicle().entries())
+        assertThat(state.eventLog().entries())
                 .containsExactly(
                         ClusterEvent.of(AT.minusSeconds(60), "wait", "c-2 exited", "daemon")
                                 .ended(AT),

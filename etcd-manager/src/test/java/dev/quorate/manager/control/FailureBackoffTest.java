@@ -38,7 +38,7 @@ class FailureBackoffTest {
                 List.of(
                         "h1:2379 did not confirm the member list: deadline exceeded",
                         "a leader election took place: Raft term is 3, expected 2",
-                        MembershipChanger.ANSWER_LOST + "deadline exceeded")) {
+                        MembershipChanger.OUTCOME_UNKNOWN + "deadline exceeded")) {
             assertThat(pause(REMOVE, why, ErrorCode.STEP_FAILED)).isEqualTo(Duration.ofMinutes(1));
         }
     }
@@ -47,7 +47,7 @@ class FailureBackoffTest {
     void backsOffRejectionsUpToAnHour() throws IOException {
         var hour = Duration.ofHours(1);
 
-        assertThat(pause(REMOVE, MembershipChanger.REFUSED + "no", ErrorCode.STEP_FAILED))
+        assertThat(pause(REMOVE, MembershipChanger.REJECTED + "no", ErrorCode.STEP_FAILED))
                 .isEqualTo(hour);
         assertThat(pause(REMOVE, "etcd denies membership changes", ErrorCode.ETCD_DENIED))
                 .isEqualTo(hour);
@@ -59,22 +59,22 @@ class FailureBackoffTest {
     private Duration pause(PlanStep step, String why, ErrorCode code) throws IOException {
         var backoff = new FailureBackoff(nanos::get);
         var run =
-                new Journal(new Nowhere())
+                new Journal(new DiscardingStorage())
                         .begin("1-heal", new Intent.Repair(), "daemon", "heal", 1, AT);
         for (var i = 0; i < TRIES; i++) {
             run.failed(step, why, AT);
-            backoff.met(
+            backoff.recordFailure(
                     run, new OperatorException(Failure.FAILED, code, why, "", "look"), Map.of());
         }
         var begun = nanos.get();
-        while (backoff.standing(step.summary(), Map.of()).isPresent()) {
+        while (backoff.activeError(step.summary(), Map.of()).isPresent()) {
             nanos.addAndGet(Duration.ofSeconds(1).toNanos());
         }
         return Duration.ofNanos(nanos.get() - begun);
     }
 
     /// Discards entries. The writer keeps its own copy.
-    private static final class Nowhere implements Journal.JournalStorage {
+    private static final class DiscardingStorage implements Journal.JournalStorage {
         @Override
         public List<Operation> operations() {
             return List.of();
@@ -89,6 +89,6 @@ class FailureBackoffTest {
         public void append(String operation, JournalEntry entry) {}
 
         @Override
-        public void mend(String operation) {}
+        public void truncateTornEntry(String operation) {}
     }
 }

@@ -75,7 +75,12 @@ class HistoryBuilderTest {
     @Test
     void explainsLearnerWhenResponseWasLost() {
         asks(1, ADD)
-                .write(1, Type.FAILED, ADD, MembershipChanger.ANSWER_LOST + "deadline", Map.of());
+                .write(
+                        1,
+                        Type.FAILED,
+                        ADD,
+                        MembershipChanger.OUTCOME_UNKNOWN + "deadline",
+                        Map.of());
 
         assertThat(joins()).extracting(Join::id).containsExactly(Optional.empty());
     }
@@ -89,7 +94,7 @@ class HistoryBuilderTest {
 
     @Test
     void dropsRequestThatEtcdRejected() {
-        asks(1, ADD).write(1, Type.FAILED, ADD, MembershipChanger.REFUSED + "no", Map.of());
+        asks(1, ADD).write(1, Type.FAILED, ADD, MembershipChanger.REJECTED + "no", Map.of());
 
         assertThat(joins()).isEmpty();
     }
@@ -113,7 +118,7 @@ class HistoryBuilderTest {
                                 operation(
                                         "2-stop", 1, new Intent.Stop(List.of("h1"), false), stop)));
 
-        assertThat(journal.vigil(Map.of(), Suspensions.NONE).stopped()).isEmpty();
+        assertThat(journal.remediation(Map.of(), Suspensions.NONE).stopped()).isEmpty();
     }
 
     private static Operation operation(String id, long epoch, Intent intent, PlanStep step) {
@@ -149,7 +154,12 @@ class HistoryBuilderTest {
     @Test
     void keepsLateRequestOfSameLockHolder() {
         asks(1, ADD)
-                .write(1, Type.FAILED, ADD, MembershipChanger.ANSWER_LOST + "deadline", Map.of())
+                .write(
+                        1,
+                        Type.FAILED,
+                        ADD,
+                        MembershipChanger.OUTCOME_UNKNOWN + "deadline",
+                        Map.of())
                 .asks(1, new RemoveMember(new MemberId(2), "c-2"));
 
         assertThat(joins()).extracting(Join::member).containsExactly("c-4");
@@ -182,7 +192,7 @@ class HistoryBuilderTest {
 
         var fold = JournalSummary.of(journal.operations());
         assertThat(fold.joins()).extracting(Join::member).containsExactly("c-5");
-        assertThat(fold.vigil(Map.of(), Suspensions.NONE).additions()).isEmpty();
+        assertThat(fold.remediation(Map.of(), Suspensions.NONE).additions()).isEmpty();
     }
 
     @Test

@@ -48,29 +48,29 @@ class ProbeTimeoutTest {
     void usesShortTimeoutWhileInitialMembersStart() {
         var probeTimeout = new ProbeTimeout(new Intent.Create("run-1", THREE));
 
-        assertThat(probeTimeout.deadline()).isEqualTo(ProbeTimeout.FOUNDING);
-        probeTimeout.saw(running(2));
-        assertThat(probeTimeout.deadline()).isEqualTo(ProbeTimeout.FOUNDING);
-        probeTimeout.saw(running(3));
-        assertThat(probeTimeout.deadline()).isEqualTo(ProbeTimeout.USUAL);
+        assertThat(probeTimeout.deadline()).isEqualTo(ProbeTimeout.BOOTSTRAP);
+        probeTimeout.observe(running(2));
+        assertThat(probeTimeout.deadline()).isEqualTo(ProbeTimeout.BOOTSTRAP);
+        probeTimeout.observe(running(3));
+        assertThat(probeTimeout.deadline()).isEqualTo(ProbeTimeout.NORMAL);
     }
 
     @Test
     void returnsToShortTimeoutWhenInitialMemberExits() {
         var probeTimeout = new ProbeTimeout(new Intent.Restore("run-1", THREE));
 
-        probeTimeout.saw(running(3));
-        probeTimeout.saw(running(2));
+        probeTimeout.observe(running(3));
+        probeTimeout.observe(running(2));
 
-        assertThat(probeTimeout.deadline()).isEqualTo(ProbeTimeout.FOUNDING);
+        assertThat(probeTimeout.deadline()).isEqualTo(ProbeTimeout.BOOTSTRAP);
     }
 
     @Test
     void usesNormalTimeoutForExistingCluster() {
         var probeTimeout = new ProbeTimeout(new Intent.Repair());
 
-        assertThat(probeTimeout.deadline()).isEqualTo(ProbeTimeout.USUAL);
-        probeTimeout.saw(running(1));
-        assertThat(probeTimeout.deadline()).isEqualTo(ProbeTimeout.USUAL);
+        assertThat(probeTimeout.deadline()).isEqualTo(ProbeTimeout.NORMAL);
+        probeTimeout.observe(running(1));
+        assertThat(probeTimeout.deadline()).isEqualTo(ProbeTimeout.NORMAL);
     }
 }

@@ -45,7 +45,7 @@ class RemediationHistoryTest {
         return List.of(entry(Type.INTENT, step, ""), entry(Type.FAILED, step, reason));
     }
 
-    private static RemediationHistory founded() {
+    private static RemediationHistory bootstrapped() {
         var history = new RemediationHistory();
         for (var i = 1; i <= 3; i++) {
             history.add(CREATE, done(new RecordMemberId("h" + i, "c-" + i, new MemberId(i), 7)));
@@ -53,8 +53,8 @@ class RemediationHistoryTest {
         return history;
     }
 
-    private static RemediationState vigil(RemediationHistory history) {
-        return history.vigil(Map.of(), Suspensions.NONE);
+    private static RemediationState remediation(RemediationHistory history) {
+        return history.remediation(Map.of(), Suspensions.NONE);
     }
 
     private static RemoveMember remove(int id) {
@@ -71,13 +71,13 @@ class RemediationHistoryTest {
 
     @Test
     void tracksLastAppliedMemberCount() {
-        var history = founded();
-        assertThat(vigil(history).applied()).isEmpty();
+        var history = bootstrapped();
+        assertThat(remediation(history).appliedMembers()).isEmpty();
 
         history.add(new Intent.Reconcile(), List.of(opened(Map.of("members", "5"))));
         history.add(REPAIR, List.of(opened(Map.of())));
-        assertThat(vigil(history).applied()).contains(5);
-        assertThat(vigil(history.copy()).applied()).contains(5);
+        assertThat(remediation(history).appliedMembers()).contains(5);
+        assertThat(remediation(history.copy()).appliedMembers()).contains(5);
     }
 
     private static JournalEntry opened(Map<String, String> evidence) {
@@ -87,27 +87,27 @@ class RemediationHistoryTest {
 
     @Test
     void tracksVoters() {
-        var history = founded();
+        var history = bootstrapped();
         history.add(REPAIR, done(remove(2)));
         history.add(REPAIR, done(new PromoteLearner(new MemberId(4), "c-4")));
 
-        assertThat(vigil(history).voters())
+        assertThat(remediation(history).voters())
                 .containsExactlyInAnyOrder(new MemberId(1), new MemberId(3), new MemberId(4));
     }
 
     @Test
     void forgetsExternallyRemovedVoterOnceRequestedSizeIsReached() {
-        var history = founded();
+        var history = bootstrapped();
         var voters = Map.of("voters", new MemberId(2) + " " + new MemberId(4));
         history.add(new Intent.Start(List.of("h2")), List.of(closed(voters)));
-        assertThat(vigil(history).voters()).hasSize(3);
+        assertThat(remediation(history).voters()).hasSize(3);
 
         history.add(new Intent.Reconcile(), List.of(closed(voters)));
-        assertThat(vigil(history).voters())
+        assertThat(remediation(history).voters())
                 .containsExactlyInAnyOrder(new MemberId(2), new MemberId(4));
 
         history.add(new Intent.Reconcile(), List.of(closed(Map.of())));
-        assertThat(vigil(history).voters()).as("refused").hasSize(2);
+        assertThat(remediation(history).voters()).as("refused").hasSize(2);
     }
 
     private static JournalEntry closed(Map<String, String> evidence) {
@@ -117,67 +117,67 @@ class RemediationHistoryTest {
 
     @Test
     void countsRetriedReplacementOnce() {
-        var history = founded();
+        var history = bootstrapped();
         history.add(REPAIR, failed(remove(2), "an election took place"));
-        history.add(REPAIR, failed(remove(2), MembershipChanger.ANSWER_LOST + "cut"));
+        history.add(REPAIR, failed(remove(2), MembershipChanger.OUTCOME_UNKNOWN + "cut"));
         history.add(REPAIR, done(remove(2)));
 
-        assertThat(vigil(history).replacements()).hasSize(1);
+        assertThat(remediation(history).replacements()).hasSize(1);
     }
 
     @Test
     void doesNotCountLearnersOrManualReplacements() {
-        var history = founded();
+        var history = bootstrapped();
         history.add(REPAIR, done(permit(8)));
         history.add(REPAIR, done(remove(8)));
         history.add(REPAIR, done(new RemoveMember(new MemberId(9), new MemberId(9).toString())));
         history.add(new Intent.Replace(new MemberId(3), Optional.empty()), done(remove(3)));
 
-        assertThat(vigil(history).replacements()).isEmpty();
-        assertThat(vigil(history).voters())
+        assertThat(remediation(history).replacements()).isEmpty();
+        assertThat(remediation(history).voters())
                 .containsExactlyInAnyOrder(new MemberId(1), new MemberId(2));
     }
 
     @Test
     void countsRemovalOfVotersMissingFromJournal() {
-        var history = founded();
+        var history = bootstrapped();
         history.add(REPAIR, done(permit(8)));
         history.add(
                 REPAIR,
                 failed(
                         new PromoteLearner(new MemberId(8), "c-8"),
-                        MembershipChanger.ANSWER_LOST + "cut"));
+                        MembershipChanger.OUTCOME_UNKNOWN + "cut"));
         history.add(REPAIR, done(remove(8)));
         history.add(REPAIR, done(remove(9)));
 
-        assertThat(vigil(history).replacements()).hasSize(2);
+        assertThat(remediation(history).replacements()).hasSize(2);
     }
 
     @Test
     void doesNotCountRejectedAddition() {
-        var history = founded();
+        var history = bootstrapped();
         var add = new AddLearner("h4", "c-4", "https://h4:2380");
-        history.add(REPAIR, failed(add, MembershipChanger.REFUSED + "unhealthy cluster"));
-        history.add(REPAIR, failed(add, MembershipChanger.ANSWER_LOST + "cut"));
+        history.add(REPAIR, failed(add, MembershipChanger.REJECTED + "unhealthy cluster"));
+        history.add(REPAIR, failed(add, MembershipChanger.OUTCOME_UNKNOWN + "cut"));
 
-        assertThat(vigil(history).additions()).hasSize(1);
+        assertThat(remediation(history).additions()).hasSize(1);
     }
 
     @Test
     void resetsRestartsAfterManualStartOrReplacement() {
-        var history = founded();
+        var history = bootstrapped();
         for (var host : List.of("h1", "h2", "h3")) {
             history.add(REPAIR, done(start(host)));
         }
         history.add(new Intent.Start(List.of("h1")), done(start("h1")));
         history.add(REPAIR, done(permit(2)));
 
-        assertThat(vigil(history).restarts()).containsOnlyKeys("h3");
+        assertThat(remediation(history).restarts()).containsOnlyKeys("h3");
     }
 
     @Test
     void tracksStoppedMemberUntilItIsStarted() {
-        var history = founded();
+        var history = bootstrapped();
         history.add(
                 new Intent.Stop(List.of("h1", "h2"), false),
                 List.of(
@@ -186,39 +186,39 @@ class RemediationHistoryTest {
         history.add(new Intent.Restart(List.of("h3"), false), done(new StopMember("h3", "c-3")));
         history.add(new Intent.Start(List.of("h2")), done(start("h2")));
 
-        assertThat(vigil(history).stopped()).containsExactly("c-1");
+        assertThat(remediation(history).stopped()).containsExactly("c-1");
     }
 
     @Test
     void countsEveryAutomaticRestartAttempt() {
-        var history = founded();
+        var history = bootstrapped();
         history.add(new Intent.Start(List.of("h1")), done(start("h1")));
         history.add(REPAIR, done(start("h1")));
         history.add(REPAIR, failed(start("h1"), "the guard refused"));
 
-        assertThat(vigil(history).restarts()).containsOnly(Map.entry("h1", List.of(AT, AT)));
+        assertThat(remediation(history).restarts()).containsOnly(Map.entry("h1", List.of(AT, AT)));
     }
 
     @Test
     void promotedLearnerIsNotFailedAddition() {
-        var history = founded();
+        var history = bootstrapped();
         history.add(REPAIR, done(new AddLearner("h4", "c-4", "https://h4:2380")));
-        assertThat(vigil(history).additions()).hasSize(1);
+        assertThat(remediation(history).additions()).hasSize(1);
         history.add(REPAIR, done(new PromoteLearner(new MemberId(4), "c-4")));
 
-        assertThat(vigil(history).additions()).isEmpty();
+        assertThat(remediation(history).additions()).isEmpty();
     }
 
     @Test
     void countsAdditionsWithUnknownOutcomeUntilPromotion() {
-        var history = founded();
+        var history = bootstrapped();
         var add = new AddLearner("h4", "c-4", "https://h4:2380");
         history.add(REPAIR, List.of(entry(Type.INTENT, add, "")));
         history.add(REPAIR, List.of(entry(Type.INTENT, add, "")));
-        assertThat(vigil(history).additions()).hasSize(2);
+        assertThat(remediation(history).additions()).hasSize(2);
         history.add(REPAIR, done(add));
         history.add(REPAIR, done(new PromoteLearner(new MemberId(4), "c-4")));
 
-        assertThat(vigil(history).additions()).isEmpty();
+        assertThat(remediation(history).additions()).isEmpty();
     }
 }

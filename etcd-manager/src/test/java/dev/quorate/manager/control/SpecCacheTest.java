@@ -41,7 +41,7 @@ class SpecCacheTest {
                         from -> {
                             readings++;
                             return new SpecReader(directory.resolve("store"))
-                                    .readOwn(from)
+                                    .readStored(from)
                                     .orThrow();
                         });
     }

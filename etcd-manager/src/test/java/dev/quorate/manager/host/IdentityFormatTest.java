@@ -46,7 +46,7 @@ class IdentityFormatTest {
 
     @Test
     void storesDeviceNumber() {
-        var identity = FakeMember.identity(State.JOINED).on(2065);
+        var identity = FakeMember.identity(State.JOINED).withDevice(2065);
 
         assertThat(new String(IdentityFormat.write(identity), StandardCharsets.UTF_8))
                 .contains("  \"device\": \"2065\",\n");
@@ -70,7 +70,7 @@ class IdentityFormatTest {
         for (var length = 0; length < whole.length; length++) {
             assertThat(IdentityFormat.read(java.util.Arrays.copyOf(whole, length)))
                     .as("%d bytes", length)
-                    .isInstanceOf(MemberRecord.Damaged.class);
+                    .isInstanceOf(MemberRecord.Corrupt.class);
         }
     }
 
@@ -147,7 +147,7 @@ class IdentityFormatTest {
     private static void assertDamaged(String text) {
         assertThat(IdentityFormat.read(text.getBytes(StandardCharsets.UTF_8)))
                 .as(text)
-                .isInstanceOf(MemberRecord.Damaged.class);
+                .isInstanceOf(MemberRecord.Corrupt.class);
     }
 
     private static String text(State state) {

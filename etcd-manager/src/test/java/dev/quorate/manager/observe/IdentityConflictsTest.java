@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.observe.DataOwner.Stage;
 import dev.quorate.manager.observe.HostView.Data;
-import dev.quorate.manager.observe.IdentityConflicts.Look;
+import dev.quorate.manager.observe.IdentityConflicts.Inspection;
 import dev.quorate.manager.observe.Membership.Member;
 import dev.quorate.manager.observe.ProbeResult.NoResponse;
 import dev.quorate.manager.spec.HostSpec;
@@ -30,7 +30,7 @@ class IdentityConflictsTest {
 
                 assertThat(at.identity().flatMap(DataOwner::id)).contains(new MemberId(9));
                 assertThat(at.identity().map(DataOwner::stage)).contains(Stage.STARTED);
-                assertThat(at.trouble()).isEmpty();
+                assertThat(at.exitCause()).isEmpty();
             }
         }
     }
@@ -43,7 +43,7 @@ class IdentityConflictsTest {
                 var at = resolved(list, look(1), look(2, 3, running), look(3)).get(1);
 
                 assertThat(at.identity().flatMap(DataOwner::id)).contains(new MemberId(2));
-                assertThat(at.trouble())
+                assertThat(at.exitCause())
                         .hasValueSatisfying(why -> {
                             assertThat(why.corrupt()).isTrue();
                             assertThat(why.text()).contains("0000000000000003");
@@ -56,8 +56,11 @@ class IdentityConflictsTest {
     void treatsDataOfRemovedMemberAsCorrupt() {
         var at = resolved(all(), look(1), look(2, 7, false), look(3)).get(1);
 
-        assertThat(at.trouble()).isPresent();
-        assertThat(resolved(Optional.empty(), look(1), look(2, 7, false), look(3)).get(1).trouble())
+        assertThat(at.exitCause()).isPresent();
+        assertThat(
+                        resolved(Optional.empty(), look(1), look(2, 7, false), look(3))
+                                .get(1)
+                                .exitCause())
                 .as("cannot be decided without a member list")
                 .isEmpty();
     }
@@ -66,10 +69,10 @@ class IdentityConflictsTest {
     void swappedVolumesAreNotDataLoss() {
         var hosts = resolved(all(), look(1), look(2, 3, false), look(3, 2, false));
 
-        assertThat(hosts.get(1).trouble()).isEmpty();
+        assertThat(hosts.get(1).exitCause()).isEmpty();
         assertThat(hosts.get(1).identity())
                 .hasValueSatisfying(who -> {
-                    assertThat(who.ofOthers()).isTrue();
+                    assertThat(who.isForeign()).isTrue();
                     assertThat(who.owner())
                             .contains("0000000000000003", "this member's data is on host h3");
                 });
@@ -81,15 +84,15 @@ class IdentityConflictsTest {
     /// The correct volume may simply not be mounted.
     @Test
     void onlyCopyOfDataOnWrongHostIsNotDataLoss() {
-        var away = new Look(HostView.empty(host(3)));
+        var away = new Inspection(HostView.empty(host(3)));
 
         var at = resolved(all(), look(1), look(2, 3, false), away).get(1);
 
-        assertThat(at.trouble()).isEmpty();
+        assertThat(at.exitCause()).isEmpty();
         assertThat(at.identity().map(DataOwner::stage)).contains(Stage.MISPLACED);
     }
 
-    private static List<HostView> resolved(Optional<Membership> list, Look... looks) {
+    private static List<HostView> resolved(Optional<Membership> list, Inspection... looks) {
         return new IdentityConflicts(Arrays.asList(looks), list).resolved();
     }
 
@@ -114,12 +117,12 @@ class IdentityConflictsTest {
                 "h" + number, "10.0.0." + number, "", true, 2379, 2380, Path.of("/data"));
     }
 
-    private static Look look(int number) {
-        return new Look(at(number, false));
+    private static Inspection look(int number) {
+        return new Inspection(at(number, false));
     }
 
-    private static Look look(int number, int writer, boolean running) {
-        return new Look(at(number, running), Optional.of(new MemberId(writer)));
+    private static Inspection look(int number, int writer, boolean running) {
+        return new Inspection(at(number, running), Optional.of(new MemberId(writer)));
     }
 
     private static HostView at(int number, boolean running) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.observe.DataOwner.Stage;
 import dev.quorate.manager.observe.HostView.Data;
-import dev.quorate.manager.observe.HostView.Signs;
+import dev.quorate.manager.observe.HostView.Diagnostics;
 import dev.quorate.manager.observe.MemberView.State;
 import dev.quorate.manager.observe.Membership.Member;
 import dev.quorate.manager.observe.ProbeResult.Answered;
@@ -44,7 +44,7 @@ class MemberViewTest {
 
     @Test
     void memberWithUnmountedVolumeIsNotLost() {
-        var away = new Signs(OptionalLong.empty(), "it lay on device 8:17", List.of());
+        var away = new Diagnostics(OptionalLong.empty(), "it lay on device 8:17", List.of());
 
         assertThat(state(Stage.JOINED, Data.NONE, false, away)).isEqualTo(State.UNKNOWN);
         assertThat(state(Stage.JOINED, Data.PRESENT, false, away)).isEqualTo(State.CRASHED);
@@ -145,10 +145,10 @@ class MemberViewTest {
     }
 
     private static State state(Stage stage, Data data, boolean running) {
-        return state(stage, data, running, Signs.NONE);
+        return state(stage, data, running, Diagnostics.NONE);
     }
 
-    private static State state(Stage stage, Data data, boolean running, Signs signs) {
+    private static State state(Stage stage, Data data, boolean running, Diagnostics signs) {
         var identity = new DataOwner(true, "us", "run-1", "c-1", Optional.of(ID), stage);
         var member = new Member(ID, "c-1", List.of(HOST.peerUrl()), List.of(), false);
         var at =

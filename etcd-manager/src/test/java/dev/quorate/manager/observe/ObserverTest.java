@@ -114,8 +114,8 @@ class ObserverTest {
 
         expectNoLoss(view);
         assertThat(view.hosts())
-                .allSatisfy(
-                        at -> assertThat(at.whyUnseen()).contains(at.host().dataDir().toString()));
+                .allSatisfy(at ->
+                        assertThat(at.inspectionError()).contains(at.spec().dataDir().toString()));
     }
 
     /// A foreign etcd may use the ports of a spare host.
@@ -128,7 +128,7 @@ class ObserverTest {
 
         var view = observer.observe(spec, OWNER, DEADLINE);
 
-        assertThat(view.hosts().getFirst().stranger())
+        assertThat(view.hosts().getFirst().foreignCluster())
                 .contains(new ProbeResult.ForeignCluster(1, 2));
         assertThat(view.membership()).isEmpty();
     }
@@ -155,7 +155,7 @@ class ObserverTest {
         var at = observer.observe(spec, OWNER, DEADLINE).hosts().getLast();
 
         assertThat(at.identity().flatMap(DataOwner::id)).contains(new MemberId(3));
-        assertThat(at.trouble()).isEmpty();
+        assertThat(at.exitCause()).isEmpty();
     }
 
     /// A foreign etcd runs on a spare host.
@@ -174,7 +174,7 @@ class ObserverTest {
 
         var view = another.observe(spec, OWNER, DEADLINE);
 
-        assertThat(view.hosts().getFirst().answer()).isInstanceOf(ProbeResult.NoResponse.class);
+        assertThat(view.hosts().getFirst().probe()).isInstanceOf(ProbeResult.NoResponse.class);
         assertThat(view.membership()).isEmpty();
     }
 

@@ -30,7 +30,7 @@ class AlarmDiagnosisTest {
                 alarmed(WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY), "NOSPACE", 1, 2, 3).refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.NOSPACE);
-        assertThat(refusal.hazard()).contains("2 GiB", "no data is lost");
+        assertThat(refusal.problem()).contains("2 GiB", "no data is lost");
         assertThat(refusal.remedy()).containsSubsequence("compaction", "defrag", "alarm disarm");
     }
 
@@ -45,14 +45,14 @@ class AlarmDiagnosisTest {
     @Test
     void keepsAllCopiesWhenTheCorrectOneIsUnknown() {
         var two = Shape.of(HEALTHY, HEALTHY);
-        var ofTwo = WatchedCluster.of(two).wanted(two.spec(2));
+        var ofTwo = WatchedCluster.of(two).withSpec(two.spec(2));
         var ofThree = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY);
 
         for (var cluster :
                 List.of(alarmed(ofTwo, "CORRUPT", 2), alarmed(ofThree, "CORRUPT", 2, 3))) {
             var refusal = cluster.refusal();
             assertThat(refusal.code()).isEqualTo(ErrorCode.CORRUPT);
-            assertThat(refusal.hazard()).contains("no member is replaced");
+            assertThat(refusal.problem()).contains("no member is replaced");
             assertThat(refusal.remedy()).doesNotContain("member replace");
         }
     }
@@ -65,9 +65,9 @@ class AlarmDiagnosisTest {
 
         for (var errors :
                 List.of(List.of(noMember), List.of(noMember, "memberID:2 alarm:CORRUPT "))) {
-            var refusal = healthy.host(1, at -> erring(at, errors)).refusal();
+            var refusal = healthy.host(1, at -> withErrors(at, errors)).refusal();
             assertThat(refusal.code()).isEqualTo(ErrorCode.CORRUPT);
-            assertThat(refusal.hazard()).contains("rejects writes", "no member is replaced");
+            assertThat(refusal.problem()).contains("rejects writes", "no member is replaced");
             assertThat(refusal.remedy())
                     .startsWith("quorate etcdctl -c c -- endpoint hashkv --cluster");
         }
@@ -79,9 +79,9 @@ class AlarmDiagnosisTest {
         var healthy = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY);
 
         for (var alarm : List.of("NOSPACE", "CORRUPT")) {
-            var refusal = healthy.host(1, at -> telling(at, alarm, REMOVED)).refusal();
+            var refusal = healthy.host(1, at -> withAlarm(at, alarm, REMOVED)).refusal();
             assertThat(refusal.code().name()).isEqualTo(alarm);
-            assertThat(refusal.hazard()).contains("rejects writes", "removed member");
+            assertThat(refusal.problem()).contains("rejects writes", "removed member");
             assertThat(refusal.remedy()).endsWith("alarm disarm").doesNotContain("replace");
         }
     }
@@ -92,9 +92,9 @@ class AlarmDiagnosisTest {
         var cluster =
                 WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY)
                         .host(3, at -> answering(at, cutOff(at.answered().orElseThrow())))
-                        .host(3, at -> telling(at, "NOSPACE", new MemberId(1)));
+                        .host(3, at -> withAlarm(at, "NOSPACE", new MemberId(1)));
 
-        assertThat(cluster.heal().toString()).doesNotContain("NOSPACE");
+        assertThat(cluster.repair().toString()).doesNotContain("NOSPACE");
     }
 
     @Test
@@ -110,7 +110,7 @@ class AlarmDiagnosisTest {
     void alarmDoesNotBlockReplacementOfLostMember() {
         var lost =
                 WatchedCluster.of(HEALTHY, WIPED, HEALTHY)
-                        .ailing(2, Kind.DATA_LOST, Duration.ofSeconds(10));
+                        .withCondition(2, Kind.DATA_LOST, Duration.ofSeconds(10));
 
         assertThat(alarmed(lost, "NOSPACE", 1, 3).step()).isInstanceOf(RemoveMember.class);
     }
@@ -120,35 +120,35 @@ class AlarmDiagnosisTest {
         for (var host : hosts) {
             changed =
                     changed.host(
-                            host, at -> telling(at, alarm, at.answered().orElseThrow().member()));
+                            host, at -> withAlarm(at, alarm, at.answered().orElseThrow().member()));
         }
         return changed;
     }
 
-    private static HostView telling(HostView at, String alarm, MemberId raisedBy) {
-        return answering(at, telling(at.answered().orElseThrow(), alarm, raisedBy));
+    private static HostView withAlarm(HostView at, String alarm, MemberId raisedBy) {
+        return answering(at, withAlarm(at.answered().orElseThrow(), alarm, raisedBy));
     }
 
-    private static HostView erring(HostView at, List<String> errors) {
-        return answering(at, saying(at.answered().orElseThrow(), true, errors));
+    private static HostView withErrors(HostView at, List<String> errors) {
+        return answering(at, withStatus(at.answered().orElseThrow(), true, errors));
     }
 
     private static HostView answering(HostView at, Answered said) {
         return new HostView(
-                at.host(), true, at.identity(), at.runningSince(), at.data(), at.trouble(), said);
+                at.spec(), true, at.identity(), at.runningSince(), at.data(), at.exitCause(), said);
     }
 
     private static Answered cutOff(Answered said) {
-        return saying(said, false, List.of());
+        return withStatus(said, false, List.of());
     }
 
-    private static Answered telling(Answered said, String alarm, MemberId raisedBy) {
+    private static Answered withAlarm(Answered said, String alarm, MemberId raisedBy) {
         var id = Long.toUnsignedString(raisedBy.value());
-        return saying(
+        return withStatus(
                 said, said.linearizable(), List.of("memberID:%s alarm:%s ".formatted(id, alarm)));
     }
 
-    private static Answered saying(Answered said, boolean linearizable, List<String> errors) {
+    private static Answered withStatus(Answered said, boolean linearizable, List<String> errors) {
         return new Answered(
                 said.member(),
                 said.clusterId(),

@@ -1,6 +1,6 @@
 package dev.quorate.manager.plan;
 
-import static dev.quorate.manager.plan.model.Decided.steps;
+import static dev.quorate.manager.plan.model.Decisions.steps;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,7 +10,7 @@ import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.DataOwner.Stage;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.Data;
-import dev.quorate.manager.observe.HostView.Trouble;
+import dev.quorate.manager.observe.HostView.ExitCause;
 import dev.quorate.manager.observe.ProbeResult.NoResponse;
 import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.ClusterHistory.OpenOperation;
@@ -68,7 +68,7 @@ class BootstrapPlannerTest {
         return view(Shape.vacant(1), Shape.vacant(2), Shape.vacant(3));
     }
 
-    private static HostView host(int i, Stage stage, Data data, Optional<Trouble> trouble) {
+    private static HostView host(int i, Stage stage, Data data, Optional<ExitCause> trouble) {
         return host(
                 i,
                 new DataOwner(true, "member c-" + i, "run-1", "c-" + i, Optional.empty(), stage),
@@ -76,7 +76,8 @@ class BootstrapPlannerTest {
                 trouble);
     }
 
-    private static HostView host(int i, DataOwner identity, Data data, Optional<Trouble> trouble) {
+    private static HostView host(
+            int i, DataOwner identity, Data data, Optional<ExitCause> trouble) {
         return new HostView(
                 Shape.host(i),
                 true,
@@ -148,7 +149,7 @@ class BootstrapPlannerTest {
         var decision = decide(CREATE, view(Shape.vacant(1), occupied, Shape.vacant(3)));
 
         assertThat(((Refuse) decision).code()).isEqualTo(ErrorCode.HOST_OCCUPIED);
-        assertThat(((Refuse) decision).hazard()).contains("member x-1 of cluster x");
+        assertThat(((Refuse) decision).problem()).contains("member x-1 of cluster x");
         assertThat(((Refuse) decision).remedy()).endsWith("quorate cluster create c -f FILE");
     }
 
@@ -213,7 +214,7 @@ class BootstrapPlannerTest {
                         1,
                         Stage.STARTED,
                         Data.NONE,
-                        Optional.of(new Trouble(false, true, "port taken: address in use")));
+                        Optional.of(new ExitCause(false, true, "port taken: address in use")));
         var two = host(2, Stage.PERMITTED, Data.NONE, Optional.empty());
         var three = host(3, Stage.PERMITTED, Data.NONE, Optional.empty());
 
@@ -227,12 +228,13 @@ class BootstrapPlannerTest {
                         .decide(
                                 SPEC.spec(3),
                                 view(refused, two, three),
-                                asking(CREATE, Map.of(refused.host().name(), 3)),
+                                asking(CREATE, Map.of(refused.spec().name(), 3)),
                                 Shape.NOW);
 
         assertThat(startedThrice)
                 .isInstanceOfSatisfying(
-                        Refuse.class, refuse -> assertThat(refuse.hazard()).contains("port taken"));
+                        Refuse.class,
+                        refuse -> assertThat(refuse.problem()).contains("port taken"));
     }
 
     @Test
@@ -245,14 +247,14 @@ class BootstrapPlannerTest {
                         Optional.empty(),
                         Optional.empty(),
                         Data.UNREADABLE,
-                        Optional.of(new Trouble(false, false, why)),
+                        Optional.of(new ExitCause(false, false, why)),
                         new NoResponse("no route"));
 
         for (var intent : List.of(CREATE, new Intent.Destroy())) {
             var refusal = (Refuse) decide(intent, view(Shape.vacant(1), Shape.vacant(2), unseen));
 
             assertThat(refusal.code()).isEqualTo(ErrorCode.HOST_UNREACHABLE);
-            assertThat(refusal.hazard()).contains("h3", why);
+            assertThat(refusal.problem()).contains("h3", why);
             assertThat(refusal.remedy()).contains("/data/3 ");
         }
     }
@@ -260,7 +262,7 @@ class BootstrapPlannerTest {
     @Test
     void namesUnhealthyMemberOnTimeout() {
         var view = Shape.of(Condition.HEALTHY, Condition.HEALTHY, Condition.BEHIND).view();
-        var later = Shape.NOW.plus(PlanContext.PATIENCE);
+        var later = Shape.NOW.plus(PlanContext.TIMEOUT);
 
         assertThat(new Planner().decide(SPEC.spec(3), view, asking(CREATE), later))
                 .isInstanceOfSatisfying(

@@ -1,6 +1,6 @@
 package dev.quorate.manager.plan;
 
-import static dev.quorate.manager.plan.model.Decided.refusal;
+import static dev.quorate.manager.plan.model.Decisions.refusal;
 import static dev.quorate.manager.plan.model.Shape.Condition.DEAD;
 import static dev.quorate.manager.plan.model.Shape.Condition.HEALTHY;
 import static dev.quorate.manager.plan.model.Shape.Condition.WIPED;
@@ -11,7 +11,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.DataOwner.Stage;
 import dev.quorate.manager.observe.HostView;
-import dev.quorate.manager.observe.HostView.Signs;
+import dev.quorate.manager.observe.HostView.Diagnostics;
 import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.MemberCondition.Kind;
@@ -32,26 +32,26 @@ import java.util.OptionalLong;
 class DegradedConditionsTest {
     @Test
     void waitsForUnmountedVolume() {
-        var away = new Signs(OptionalLong.empty(), "it lay on device 8:17", List.of());
+        var away = new Diagnostics(OptionalLong.empty(), "it lay on device 8:17", List.of());
         var refusal =
                 WatchedCluster.of(HEALTHY, WIPED, HEALTHY)
-                        .showing(2, away)
-                        .ailing(2, Kind.DATA_LOST, Duration.ofDays(9))
+                        .withDiagnostics(2, away)
+                        .withCondition(2, Kind.DATA_LOST, Duration.ofDays(9))
                         .refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.VOLUME_MISSING);
-        assertThat(refusal.hazard()).contains("c-2", "8:17");
+        assertThat(refusal.problem()).contains("c-2", "8:17");
     }
 
     /// Device numbers can change after a reboot. All other steps take precedence.
     @Test
     void recordsNewDeviceNumberOfVolume() {
-        var renumbered = new Signs(OptionalLong.empty(), "it lay on device 8:17", List.of());
-        var healthy = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).showing(1, renumbered);
+        var renumbered = new Diagnostics(OptionalLong.empty(), "it lay on device 8:17", List.of());
+        var healthy = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).withDiagnostics(1, renumbered);
         var lacking =
                 WatchedCluster.of(HEALTHY, HEALTHY, WIPED)
-                        .showing(1, renumbered)
-                        .ailing(3, Kind.DATA_LOST, Duration.ofDays(9));
+                        .withDiagnostics(1, renumbered)
+                        .withCondition(3, Kind.DATA_LOST, Duration.ofDays(9));
 
         assertThat(healthy.step()).isInstanceOf(RecordMemberId.class);
         assertThat(healthy.preview().end()).isInstanceOf(Converged.class);
@@ -63,7 +63,7 @@ class DegradedConditionsTest {
         var refusal =
                 WatchedCluster.of(HEALTHY, WIPED, HEALTHY)
                         .host(2, _ -> Shape.vacant(2))
-                        .ailing(2, Kind.DATA_LOST, Duration.ofDays(9))
+                        .withCondition(2, Kind.DATA_LOST, Duration.ofDays(9))
                         .refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.RECORD_MISSING);
@@ -78,13 +78,13 @@ class DegradedConditionsTest {
                                 2,
                                 at ->
                                         new HostView(
-                                                at.host(),
+                                                at.spec(),
                                                 true,
                                                 at.identity(),
                                                 Optional.empty(),
                                                 HostView.Data.UNREADABLE,
                                                 Optional.empty(),
-                                                at.answer()))
+                                                at.probe()))
                         .refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.NOT_STARTED);
@@ -95,7 +95,7 @@ class DegradedConditionsTest {
     void reconcileDoesNotReplaceMemberWhoseDiskMayBeUnmounted() {
         var shape = Shape.of(HEALTHY, WIPED, HEALTHY);
         var away = WatchedCluster.of(shape).host(2, _ -> Shape.vacant(2)).view();
-        var converging = shape.asking(new Intent.Reconcile());
+        var converging = shape.history(new Intent.Reconcile());
 
         assertThat(refusal(new Planner().decide(shape.spec(3), away, converging, Shape.NOW)))
                 .isEqualTo(ErrorCode.RECORD_MISSING);
@@ -111,21 +111,24 @@ class DegradedConditionsTest {
 
     @Test
     void reportsFlagDrift() {
-        var drift = new Signs(OptionalLong.empty(), "", List.of("--debug=true is not in the spec"));
-        var refusal = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).showing(2, drift).refusal();
+        var drift =
+                new Diagnostics(
+                        OptionalLong.empty(), "", List.of("--debug=true is not in the spec"));
+        var refusal =
+                WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).withDiagnostics(2, drift).refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.DRIFT);
-        assertThat(refusal.hazard()).contains("c-2", "--debug=true");
+        assertThat(refusal.problem()).contains("c-2", "--debug=true");
         assertThat(refusal.remedy()).contains("member restart c-2");
     }
 
     @Test
     void reportsVersionDrift() {
         var shape = Shape.of(HEALTHY, HEALTHY, HEALTHY);
-        var refusal = WatchedCluster.of(shape).wanted(shape.on("3.6.11").spec(3)).refusal();
+        var refusal = WatchedCluster.of(shape).withSpec(shape.on("3.6.11").spec(3)).refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.DRIFT);
-        assertThat(refusal.hazard()).contains("etcd version is 3.6.16, expected 3.6.11");
+        assertThat(refusal.problem()).contains("etcd version is 3.6.16, expected 3.6.11");
         assertThat(refusal.remedy())
                 .startsWith("set version: 3.6.16 in $QUORATE_HOME/clusters/c/cluster.yaml")
                 .doesNotContain("restart");
@@ -139,32 +142,33 @@ class DegradedConditionsTest {
                                 2,
                                 at ->
                                         new HostView(
-                                                at.host(),
+                                                at.spec(),
                                                 true,
                                                 Optional.empty(),
                                                 at.runningSince(),
                                                 at.data(),
                                                 Optional.empty(),
-                                                at.answer()))
+                                                at.probe()))
                         .refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.IDENTITY_MISMATCH);
-        assertThat(refusal.hazard()).startsWith("c-2 is healthy");
+        assertThat(refusal.problem()).startsWith("c-2 is healthy");
         assertThat(refusal.remedy()).isEqualTo("quorate member replace c-2 -c c");
     }
 
     @Test
     void reportsDuplicateMember() {
-        var copy = new HostView.Trouble(true, false, "the directory contains the data of member 7");
+        var copy =
+                new HostView.ExitCause(true, false, "the directory contains the data of member 7");
         var refusal =
                 WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY)
                         .frozen(2)
-                        .host(2, at -> at.blaming(copy))
-                        .ailing(2, Kind.SILENT, Duration.ofDays(1))
+                        .host(2, at -> at.withExitCause(copy))
+                        .withCondition(2, Kind.UNRESPONSIVE, Duration.ofDays(1))
                         .refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.DUPLICATE_MEMBER);
-        assertThat(refusal.hazard()).contains("c-2", "the data of member 7");
+        assertThat(refusal.problem()).contains("c-2", "the data of member 7");
         assertThat(refusal.remedy())
                 .startsWith("quorate member stop c-2 -c c\nquorate member replace");
     }
@@ -185,16 +189,16 @@ class DegradedConditionsTest {
                                 2,
                                 at ->
                                         new HostView(
-                                                at.host(),
+                                                at.spec(),
                                                 true,
                                                 Optional.of(others),
                                                 Optional.empty(),
                                                 at.data(),
                                                 Optional.empty(),
-                                                at.answer()))
+                                                at.probe()))
                         .refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.IDENTITY_MISMATCH);
-        assertThat(refusal.hazard()).contains("an unreadable identity record");
+        assertThat(refusal.problem()).contains("an unreadable identity record");
     }
 }

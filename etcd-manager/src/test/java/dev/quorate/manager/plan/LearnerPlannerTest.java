@@ -1,8 +1,8 @@
 package dev.quorate.manager.plan;
 
-import static dev.quorate.manager.plan.model.Decided.first;
-import static dev.quorate.manager.plan.model.Decided.refusal;
-import static dev.quorate.manager.plan.model.Decided.steps;
+import static dev.quorate.manager.plan.model.Decisions.first;
+import static dev.quorate.manager.plan.model.Decisions.refusal;
+import static dev.quorate.manager.plan.model.Decisions.steps;
 import static dev.quorate.manager.plan.model.Shape.Condition.DEAD;
 import static dev.quorate.manager.plan.model.Shape.Condition.HEALTHY;
 import static dev.quorate.manager.plan.model.Shape.Condition.LAGGING;
@@ -113,8 +113,8 @@ class LearnerPlannerTest {
                         Data.PRESENT,
                         Optional.empty(),
                         new NoResponse("no answer"),
-                        new HostView.Signs(OptionalLong.of(logEnd), "", List.of())));
-        var asking = shape.asking(RECONCILE);
+                        new HostView.Diagnostics(OptionalLong.of(logEnd), "", List.of())));
+        var asking = shape.history(RECONCILE);
         var open = new OpenOperation("op-1", RECONCILE, Shape.NOW, Shape.NOW, Map.of("h3", starts));
         return new Planner()
                 .decide(
@@ -140,7 +140,7 @@ class LearnerPlannerTest {
         var late = Shape.NOW.plus(Duration.ofHours(2));
 
         var decision =
-                new Planner().decide(shape.spec(3), shape.view(), shape.asking(RECONCILE), late);
+                new Planner().decide(shape.spec(3), shape.view(), shape.history(RECONCILE), late);
 
         assertThat(first(decision)).isInstanceOf(RemoveMember.class);
     }
@@ -148,21 +148,21 @@ class LearnerPlannerTest {
     @Test
     void reportsUnexpectedLearnerAndNeverPromotesIt() {
         var shape = Shape.of(HEALTHY, HEALTHY, LEARNER);
-        var asking = shape.asking(RECONCILE);
+        var asking = shape.history(RECONCILE);
         var unexplained =
                 new ClusterHistory(asking.open(), List.of(), Map.of(), asking.namesUsed(), "run-1");
 
         var decision = new Planner().decide(shape.spec(3), shape.view(), unexplained, Shape.NOW);
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.STRAY_LEARNER);
-        assertThat(((Refuse) decision).hazard()).contains("c-3");
+        assertThat(((Refuse) decision).problem()).contains("c-3");
         assertThat(((Refuse) decision).remedy()).contains("quorate member remove");
     }
 
     @Test
     void promotesUnexpectedLearnerOnRequest() {
         var shape = Shape.of(HEALTHY, HEALTHY, LEARNER);
-        var asking = shape.asking(new Intent.Promote(id(3)));
+        var asking = shape.history(new Intent.Promote(id(3)));
         var unexplained =
                 new ClusterHistory(asking.open(), List.of(), Map.of(), asking.namesUsed(), "run-1");
 
@@ -196,7 +196,7 @@ class LearnerPlannerTest {
                                 3,
                                 at ->
                                         new HostView(
-                                                at.host(),
+                                                at.spec(),
                                                 true,
                                                 Optional.of(permit),
                                                 Optional.empty(),
@@ -209,11 +209,11 @@ class LearnerPlannerTest {
 
     @Test
     void removesUnexpectedLearnerThatNeverStarted() {
-        var cluster = withStray("");
+        var cluster = withUnexpectedLearner("");
 
-        assertThat(cluster.ailing(9, Kind.UNSTARTED, Duration.ofSeconds(5)).idle().reason())
+        assertThat(cluster.withCondition(9, Kind.UNSTARTED, Duration.ofSeconds(5)).idle().reason())
                 .contains("0000000000000009", "unexpected learner");
-        assertThat(cluster.ailing(9, Kind.UNSTARTED, Duration.ofSeconds(61)).step())
+        assertThat(cluster.withCondition(9, Kind.UNSTARTED, Duration.ofSeconds(61)).step())
                 .isEqualTo(new RemoveMember(id(9), "0000000000000009"));
     }
 
@@ -221,15 +221,16 @@ class LearnerPlannerTest {
     @Test
     void doesNotTreatPreviousMembersDataAsLearnerStart() {
         var left = Shape.of(HEALTHY, HEALTHY, HEALTHY, DEAD).view().hosts().get(3);
-        var cluster = withStray("").host(4, _ -> left);
+        var cluster = withUnexpectedLearner("").host(4, _ -> left);
 
-        assertThat(cluster.ailing(9, Kind.UNSTARTED, Duration.ofSeconds(61)).step())
+        assertThat(cluster.withCondition(9, Kind.UNSTARTED, Duration.ofSeconds(61)).step())
                 .isEqualTo(new RemoveMember(id(9), "0000000000000009"));
     }
 
     @Test
     void reportsButKeepsLearnerStartedOutsideQuorate() {
-        var cluster = withStray("theirs").ailing(9, Kind.LEARNING, Duration.ofDays(1));
+        var cluster =
+                withUnexpectedLearner("theirs").withCondition(9, Kind.LEARNING, Duration.ofDays(1));
 
         assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.STRAY_LEARNER);
     }
@@ -237,16 +238,18 @@ class LearnerPlannerTest {
     /// A slow learner blocks other membership changes in etcd.
     @Test
     void reportsLostMemberWhileUnexpectedLearnerRuns() {
-        var cluster = withStray("theirs", WIPED).ailing(2, Kind.DATA_LOST, Duration.ofSeconds(11));
+        var cluster =
+                withUnexpectedLearner("theirs", WIPED)
+                        .withCondition(2, Kind.DATA_LOST, Duration.ofSeconds(11));
 
         assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.STRAY_LEARNER);
-        assertThat(cluster.standing())
+        assertThat(cluster.outstanding())
                 .anySatisfy(said ->
                         assertThat(said)
                                 .isInstanceOfSatisfying(
                                         Refuse.class,
                                         refuse ->
-                                                assertThat(refuse.hazard())
+                                                assertThat(refuse.problem())
                                                         .contains("remove c-2")));
     }
 
@@ -254,24 +257,28 @@ class LearnerPlannerTest {
     /// database.
     @Test
     void keepsUnnamedLearnerStartedOutsideQuorate() {
-        var started = startedByHand(withStray(""), Shape.INDEX);
+        var started = startedByHand(withUnexpectedLearner(""), Shape.INDEX);
 
-        assertThat(started.ailing(9, Kind.IDENTITY_MISMATCH, Duration.ofDays(1)).refusal().code())
+        assertThat(
+                        started.withCondition(9, Kind.IDENTITY_MISMATCH, Duration.ofDays(1))
+                                .refusal()
+                                .code())
                 .isEqualTo(ErrorCode.STRAY_LEARNER);
     }
 
     @Test
     void promotesManuallyStartedLearnerOnRequestAndNeverRemovesIt() {
         var late = Shape.NOW.plusSeconds(3_600);
-        var ready = startedByHand(withStray("theirs"), Shape.INDEX);
-        var behind = startedByHand(withStray("theirs"), 10);
+        var ready = startedByHand(withUnexpectedLearner("theirs"), Shape.INDEX);
+        var behind = startedByHand(withUnexpectedLearner("theirs"), 10);
 
         assertThat(promoting(ready, late))
                 .isInstanceOfSatisfying(
                         Proceed.class,
                         next -> assertThat(next.step()).isInstanceOf(PromoteLearner.class));
         assertThat(promoting(behind, Shape.NOW)).isInstanceOf(Wait.class);
-        for (var unready : List.of(behind, withStray("theirs"), withStray(""))) {
+        for (var unready :
+                List.of(behind, withUnexpectedLearner("theirs"), withUnexpectedLearner(""))) {
             assertThat(promoting(unready, late))
                     .isInstanceOfSatisfying(
                             Refuse.class,
@@ -282,7 +289,7 @@ class LearnerPlannerTest {
     }
 
     private static Decision promoting(WatchedCluster cluster, Instant now) {
-        var asking = Shape.of(HEALTHY, HEALTHY, HEALTHY).asking(new Promote(id(9)));
+        var asking = Shape.of(HEALTHY, HEALTHY, HEALTHY).history(new Promote(id(9)));
         return new Planner().decide(cluster.spec(), cluster.view(), asking, now);
     }
 
@@ -310,7 +317,7 @@ class LearnerPlannerTest {
                 4,
                 at ->
                         new HostView(
-                                at.host(),
+                                at.spec(),
                                 true,
                                 Optional.empty(),
                                 Optional.of(Shape.NOW),
@@ -320,17 +327,17 @@ class LearnerPlannerTest {
     }
 
     /// Returns three healthy members and a learner that is not in the journal.
-    private static WatchedCluster withStray(String name) {
-        return withStray(name, HEALTHY);
+    private static WatchedCluster withUnexpectedLearner(String name) {
+        return withUnexpectedLearner(name, HEALTHY);
     }
 
-    private static WatchedCluster withStray(String name, Condition second) {
+    private static WatchedCluster withUnexpectedLearner(String name, Condition second) {
         var cluster = WatchedCluster.of(Shape.of(HEALTHY, second, HEALTHY).with(1));
         var view = cluster.view();
         var list = view.membership().orElseThrow();
         var members = new ArrayList<>(list.members());
         members.add(new Member(id(9), name, List.of(Shape.host(4).peerUrl()), List.of(), true));
-        return cluster.seen(
+        return cluster.withView(
                 new ClusterView(
                         view.at(),
                         Optional.of(

@@ -1,8 +1,8 @@
 package dev.quorate.manager.plan;
 
-import static dev.quorate.manager.plan.model.Decided.first;
-import static dev.quorate.manager.plan.model.Decided.refusal;
-import static dev.quorate.manager.plan.model.Decided.steps;
+import static dev.quorate.manager.plan.model.Decisions.first;
+import static dev.quorate.manager.plan.model.Decisions.refusal;
+import static dev.quorate.manager.plan.model.Decisions.steps;
 import static dev.quorate.manager.plan.model.Shape.Condition.DEAD;
 import static dev.quorate.manager.plan.model.Shape.Condition.HEALTHY;
 import static dev.quorate.manager.plan.model.Shape.Condition.UNKNOWN;
@@ -111,7 +111,8 @@ class MembershipPlannerTest {
         var order = steps(preview);
         assertThat(order.indexOf("PromoteLearner")).isLessThan(order.indexOf("RemoveMember"));
         assertThat(preview.steps())
-                .allSatisfy(proceed -> assertThat(proceed.after().tolerate()).isNotNegative());
+                .allSatisfy(
+                        proceed -> assertThat(proceed.after().faultTolerance()).isNotNegative());
     }
 
     @Test
@@ -194,7 +195,7 @@ class MembershipPlannerTest {
     @Test
     void doesNotAddMemberOnEmptyHostOfExistingMember() {
         var shape = Shape.of(HEALTHY, HEALTHY, HEALTHY, HEALTHY, HEALTHY).with(1);
-        var asking = shape.asking(new Intent.Reconcile(Optional.of("h2")));
+        var asking = shape.history(new Intent.Reconcile(Optional.of("h2")));
 
         var decision = new Planner().decide(shape.spec(6), emptied(shape), asking, Shape.NOW);
 
@@ -206,7 +207,7 @@ class MembershipPlannerTest {
     @Test
     void removesMemberFirstWhenItsHostIsReused() {
         var shape = Shape.of(HEALTHY, HEALTHY, HEALTHY, HEALTHY, HEALTHY).with(1);
-        var asking = shape.asking(new Intent.Replace(id(2), Optional.of("h2")));
+        var asking = shape.history(new Intent.Replace(id(2), Optional.of("h2")));
 
         var preview = PlanPreview.of(shape.spec(5), emptied(shape), asking, Shape.NOW);
 
@@ -224,18 +225,18 @@ class MembershipPlannerTest {
                 shape.view().hosts().stream()
                         .map(at ->
                                 new HostView(
-                                        at.host(),
+                                        at.spec(),
                                         at.reachable(),
                                         at.identity(),
                                         at.runningSince(),
                                         at.data(),
-                                        at.trouble(),
+                                        at.exitCause(),
                                         new ProbeResult.NoResponse("no answer within 2 s")))
                         .toList();
         var silent = new ClusterView(Shape.NOW, Optional.empty(), hosts);
 
         var decision =
-                new Planner().decide(shape.spec(3), silent, shape.asking(RECONCILE), Shape.NOW);
+                new Planner().decide(shape.spec(3), silent, shape.history(RECONCILE), Shape.NOW);
 
         assertThat(decision).isInstanceOf(Wait.class);
     }
@@ -254,13 +255,13 @@ class MembershipPlannerTest {
     @Test
     void namesVoterThatBlocksAdditionOnTimeout() {
         var shape = Shape.of(HEALTHY, HEALTHY, HEALTHY, UNKNOWN).with(1).on("3.4.23");
-        var later = Shape.NOW.plus(PlanContext.PATIENCE);
+        var later = Shape.NOW.plus(PlanContext.TIMEOUT);
 
         var decision =
-                new Planner().decide(shape.spec(5), shape.view(), shape.asking(RECONCILE), later);
+                new Planner().decide(shape.spec(5), shape.view(), shape.history(RECONCILE), later);
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.VOTERS_DOWN);
-        assertThat(((Refuse) decision).hazard()).contains("c-4");
+        assertThat(((Refuse) decision).problem()).contains("c-4");
     }
 
     @Test
@@ -321,7 +322,7 @@ class MembershipPlannerTest {
     @Test
     void keepsMemberThatWasAheadOfAllOthers() {
         var shape = Shape.of(HEALTHY, HEALTHY, WIPED);
-        var asking = shape.asking(replace(3));
+        var asking = shape.history(replace(3));
         var ahead =
                 new ClusterHistory(
                         asking.open(),
@@ -398,7 +399,7 @@ class MembershipPlannerTest {
                 List.of(cluster.host(2, MembershipPlannerTest::unreadable), cluster.readOnly(2))) {
             var preview =
                     PlanPreview.of(
-                            shape.spec(3), broken.view(), shape.asking(replace(2)), Shape.NOW);
+                            shape.spec(3), broken.view(), shape.history(replace(2)), Shape.NOW);
 
             assertThat(steps(preview))
                     .containsExactly(
@@ -427,7 +428,7 @@ class MembershipPlannerTest {
                             .decide(
                                     shape.spec(3),
                                     dead.view(),
-                                    shape.asking(replace(2)),
+                                    shape.history(replace(2)),
                                     Shape.NOW);
 
             assertThat(refusal(decision)).isEqualTo(ErrorCode.NO_FREE_HOST);
@@ -439,13 +440,13 @@ class MembershipPlannerTest {
     /// Makes the data unreadable while the identity record stays readable.
     private static HostView unreadable(HostView at) {
         return new HostView(
-                at.host(),
+                at.spec(),
                 true,
                 at.identity(),
                 Optional.empty(),
                 HostView.Data.UNREADABLE,
                 Optional.empty(),
-                at.answer());
+                at.probe());
     }
 
     @Test

@@ -1,8 +1,8 @@
 package dev.quorate.manager.plan;
 
-import static dev.quorate.manager.plan.model.Decided.first;
-import static dev.quorate.manager.plan.model.Decided.refusal;
-import static dev.quorate.manager.plan.model.Decided.steps;
+import static dev.quorate.manager.plan.model.Decisions.first;
+import static dev.quorate.manager.plan.model.Decisions.refusal;
+import static dev.quorate.manager.plan.model.Decisions.steps;
 import static dev.quorate.manager.plan.model.Shape.Condition.DEAD;
 import static dev.quorate.manager.plan.model.Shape.Condition.HEALTHY;
 import static dev.quorate.manager.plan.model.Shape.Condition.LEARNER;
@@ -96,13 +96,13 @@ class PlannerTest {
         var decision = Shape.of(HEALTHY, WIPED, WIPED).decide(RECONCILE, 3);
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.QUORUM_LOST);
-        assertThat(((Refuse) decision).hazard()).contains("c-2", "c-3");
+        assertThat(((Refuse) decision).problem()).contains("c-2", "c-3");
         assertThat(((Refuse) decision).remedy()).contains("quorate restore plan");
     }
 
     @Test
     void countsUnknownMemberAsFailed() {
-        assertThat(Shape.of(HEALTHY, HEALTHY, UNKNOWN).view().quorum().tolerate()).isZero();
+        assertThat(Shape.of(HEALTHY, HEALTHY, UNKNOWN).view().quorum().faultTolerance()).isZero();
     }
 
     @Test
@@ -139,7 +139,7 @@ class PlannerTest {
 
     /// Returns the next decision after the given numbers of starts in the same operation.
     private static Decision afterStarts(Shape shape, Map<String, Integer> starts) {
-        var asked = shape.asking(RECONCILE).open().orElseThrow();
+        var asked = shape.history(RECONCILE).open().orElseThrow();
         var open =
                 new OpenOperation(
                         asked.id(), asked.intent(), asked.openedAt(), asked.lastEffectAt(), starts);
@@ -172,8 +172,8 @@ class PlannerTest {
         var others = list.members().subList(1, 3);
         var left = new Membership(list.clusterId(), list.raftTerm(), true, others);
         var seen = new ClusterView(view.at(), Optional.of(left), view.hosts().subList(1, 3));
-        var move = shape.asking(new Intent.MoveLeader(id(1), Optional.empty()));
-        var later = Shape.NOW.plus(PlanContext.PATIENCE);
+        var move = shape.history(new Intent.MoveLeader(id(1), Optional.empty()));
+        var later = Shape.NOW.plus(PlanContext.TIMEOUT);
 
         assertThat(refusal(new Planner().decide(shape.spec(3), seen, move, later)))
                 .isEqualTo(ErrorCode.NO_LEADER);

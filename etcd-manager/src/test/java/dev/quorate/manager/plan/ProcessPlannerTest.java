@@ -1,8 +1,8 @@
 package dev.quorate.manager.plan;
 
-import static dev.quorate.manager.plan.model.Decided.first;
-import static dev.quorate.manager.plan.model.Decided.refusal;
-import static dev.quorate.manager.plan.model.Decided.steps;
+import static dev.quorate.manager.plan.model.Decisions.first;
+import static dev.quorate.manager.plan.model.Decisions.refusal;
+import static dev.quorate.manager.plan.model.Decisions.steps;
 import static dev.quorate.manager.plan.model.Shape.Condition.BEHIND;
 import static dev.quorate.manager.plan.model.Shape.Condition.DEAD;
 import static dev.quorate.manager.plan.model.Shape.Condition.HEALTHY;
@@ -82,7 +82,7 @@ class ProcessPlannerTest {
 
     /// Returns the next decision after the member on this host has been restarted.
     private static Decision afterStart(String host, Intent.Restart restart, Shape shape) {
-        var asked = shape.asking(restart);
+        var asked = shape.history(restart);
         var started = new OpenOperation("op-1", restart, Shape.NOW, Shape.NOW, Map.of(host, 1));
         var history =
                 new ClusterHistory(
@@ -91,7 +91,7 @@ class ProcessPlannerTest {
                         asked.appliedIndexes(),
                         asked.namesUsed(),
                         asked.incarnation(),
-                        asked.vigil());
+                        asked.remediation());
         return new Planner().decide(shape.spec(3), shape.view(), history, Shape.NOW);
     }
 
@@ -102,7 +102,7 @@ class ProcessPlannerTest {
         var view = WatchedCluster.of(shape).hanging(4).view();
         var restart = new Intent.Restart(List.of("h4", "h1", "h2", "h3"), false);
 
-        var decision = new Planner().decide(shape.spec(3), view, shape.asking(restart), Shape.NOW);
+        var decision = new Planner().decide(shape.spec(3), view, shape.history(restart), Shape.NOW);
 
         assertThat(first(decision)).isInstanceOf(MoveLeader.class);
     }
@@ -133,7 +133,7 @@ class ProcessPlannerTest {
         for (var intent :
                 List.of(new Intent.Stop(hosts, false), new Intent.Restart(hosts, false))) {
             var decision =
-                    new Planner().decide(shape.spec(3), silent, shape.asking(intent), Shape.NOW);
+                    new Planner().decide(shape.spec(3), silent, shape.history(intent), Shape.NOW);
             assertThat(refusal(decision)).isEqualTo(ErrorCode.QUORUM_UNKNOWN);
         }
         var accepted = new Intent.Stop(hosts, true);
@@ -143,7 +143,7 @@ class ProcessPlannerTest {
                                         .decide(
                                                 shape.spec(3),
                                                 silent,
-                                                shape.asking(accepted),
+                                                shape.history(accepted),
                                                 Shape.NOW)))
                 .isInstanceOf(StopMember.class);
     }
@@ -159,10 +159,10 @@ class ProcessPlannerTest {
     @Test
     void reportsUnmountedVolumeInsteadOfDataLoss() {
         var shape = Shape.of(HEALTHY, HEALTHY, WIPED);
-        var away = new HostView.Signs(OptionalLong.empty(), "it is on device 7:1", List.of());
+        var away = new HostView.Diagnostics(OptionalLong.empty(), "it is on device 7:1", List.of());
         var start = new Intent.Start(List.of("h3"));
 
-        assertThat(refusal(WatchedCluster.of(shape).showing(3, away).asked(start)))
+        assertThat(refusal(WatchedCluster.of(shape).withDiagnostics(3, away).decide(start)))
                 .isEqualTo(ErrorCode.VOLUME_MISSING);
     }
 
@@ -191,20 +191,20 @@ class ProcessPlannerTest {
                                 4,
                                 at ->
                                         new HostView(
-                                                at.host(),
+                                                at.spec(),
                                                 true,
                                                 Optional.of(other),
                                                 Optional.empty(),
                                                 HostView.Data.PRESENT,
                                                 Optional.empty(),
-                                                at.answer()))
+                                                at.probe()))
                         .view();
-        var start = shape.asking(new Intent.Start(List.of("h4")));
+        var start = shape.history(new Intent.Start(List.of("h4")));
 
         var decision = new Planner().decide(shape.spec(3), view, start, Shape.NOW);
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.NOT_A_MEMBER);
-        assertThat(((Refuse) decision).hazard()).endsWith("member x-1 of cluster x");
+        assertThat(((Refuse) decision).problem()).endsWith("member x-1 of cluster x");
     }
 
     @Test
@@ -225,7 +225,7 @@ class ProcessPlannerTest {
         var start = new Intent.Start(List.of("h1", "h2", "h3", "h4"));
 
         for (var intent : List.of(start, new Intent.Reconcile())) {
-            var preview = PlanPreview.of(shape.spec(3), view, shape.asking(intent), Shape.NOW);
+            var preview = PlanPreview.of(shape.spec(3), view, shape.history(intent), Shape.NOW);
 
             assertThat(started(preview)).containsExactly("h2", "h3", "h4");
             assertThat(preview.end()).isInstanceOf(Converged.class);
@@ -240,7 +240,7 @@ class ProcessPlannerTest {
         var start = new Intent.Start(List.of("h1", "h2", "h3"));
 
         for (var intent : List.of(start, new Intent.Reconcile())) {
-            var preview = PlanPreview.of(shape.spec(3), view, shape.asking(intent), Shape.NOW);
+            var preview = PlanPreview.of(shape.spec(3), view, shape.history(intent), Shape.NOW);
 
             assertThat(started(preview)).startsWith("h3", "h1");
         }

@@ -1,6 +1,6 @@
 package dev.quorate.manager.plan;
 
-import static dev.quorate.manager.plan.model.Decided.refusal;
+import static dev.quorate.manager.plan.model.Decisions.refusal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,8 +10,8 @@ import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.Data;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.ProbeResult;
-import dev.quorate.manager.plan.model.Decided;
 import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.model.Decisions;
 import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
 import dev.quorate.manager.plan.model.PlanStep.StopMember;
 import dev.quorate.manager.plan.model.Shape;
@@ -30,7 +30,7 @@ class QuorumGuardTest {
         var view =
                 withoutDataOnDisk(Shape.of(Condition.HEALTHY, Condition.HEALTHY, Condition.DEAD));
 
-        var decision = new QuorumGuard("c", view).pass(new StopMember("h2", "c-2"), "requested");
+        var decision = new QuorumGuard("c", view).check(new StopMember("h2", "c-2"), "requested");
 
         assertThat(decision)
                 .isInstanceOfSatisfying(
@@ -51,7 +51,7 @@ class QuorumGuardTest {
                                 Condition.DEAD,
                                 Condition.DEAD));
 
-        var decision = new QuorumGuard("c", view).pass(new StopMember("h3", "c-3"), "requested");
+        var decision = new QuorumGuard("c", view).check(new StopMember("h3", "c-3"), "requested");
 
         assertThat(decision)
                 .isInstanceOfSatisfying(
@@ -65,7 +65,7 @@ class QuorumGuardTest {
         var shape = Shape.of(Condition.HEALTHY, Condition.HEALTHY, Condition.DEAD);
         var view = silent(silent(shape.view(), 0), 1);
 
-        var decision = new QuorumGuard("c", view).pass(new StopMember("h2", "c-2"), "requested");
+        var decision = new QuorumGuard("c", view).check(new StopMember("h2", "c-2"), "requested");
 
         assertThat(decision)
                 .isInstanceOfSatisfying(
@@ -92,7 +92,7 @@ class QuorumGuardTest {
         var changed = new Membership(list.clusterId(), list.raftTerm(), true, members);
         var seen = new ClusterView(view.at(), Optional.of(changed), view.hosts());
 
-        var decision = new QuorumGuard("c", seen).pass(new StopMember("h2", "c-2"), "requested");
+        var decision = new QuorumGuard("c", seen).check(new StopMember("h2", "c-2"), "requested");
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.QUORUM_MARGIN);
     }
@@ -102,11 +102,11 @@ class QuorumGuardTest {
     void allowsStoppingDuplicateOfAnotherMember() {
         var view = Shape.of(Condition.HEALTHY, Condition.HEALTHY, Condition.DEAD).view();
         var hosts = new ArrayList<HostView>(view.hosts());
-        hosts.set(2, hosts.get(2).answering(hosts.getFirst().answer()));
+        hosts.set(2, hosts.get(2).withProbe(hosts.getFirst().probe()));
         var seen = new ClusterView(view.at(), view.membership(), hosts);
         var stop = new StopMember("h3", "c-3");
 
-        assertThat(Decided.first(new QuorumGuard("c", seen).pass(stop, "duplicate member")))
+        assertThat(Decisions.first(new QuorumGuard("c", seen).check(stop, "duplicate member")))
                 .isEqualTo(stop);
     }
 
@@ -118,7 +118,7 @@ class QuorumGuardTest {
         var seen = new ClusterView(view.at(), Optional.of(unconfirmed), view.hosts());
 
         var decision =
-                new QuorumGuard("c", seen).pass(new RemoveMember(Shape.id(3), "c-3"), "requested");
+                new QuorumGuard("c", seen).check(new RemoveMember(Shape.id(3), "c-3"), "requested");
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.STALE_VIEW);
     }
@@ -133,14 +133,14 @@ class QuorumGuardTest {
         hosts.set(
                 index,
                 new HostView(
-                        one.host(),
+                        one.spec(),
                         true,
                         one.identity(),
                         one.runningSince(),
                         one.data(),
-                        one.trouble(),
+                        one.exitCause(),
                         new ProbeResult.NoResponse("no answer"),
-                        one.signs()));
+                        one.diagnostics()));
         return new ClusterView(view.at(), view.membership(), hosts);
     }
 
@@ -151,14 +151,14 @@ class QuorumGuardTest {
         hosts.set(
                 1,
                 new HostView(
-                        second.host(),
+                        second.spec(),
                         true,
                         second.identity(),
                         second.runningSince(),
                         Data.NONE,
-                        second.trouble(),
-                        second.answer(),
-                        second.signs()));
+                        second.exitCause(),
+                        second.probe(),
+                        second.diagnostics()));
         return new ClusterView(view.at(), view.membership(), hosts);
     }
 }

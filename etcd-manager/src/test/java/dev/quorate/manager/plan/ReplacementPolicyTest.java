@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.manager.observe.HostView;
-import dev.quorate.manager.observe.HostView.Trouble;
+import dev.quorate.manager.observe.HostView.ExitCause;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Decision.Wait;
@@ -46,16 +46,16 @@ class ReplacementPolicyTest {
     void replacesMemberWithMissingDataOnlyAfterGracePeriod() {
         var cluster = WatchedCluster.of(HEALTHY, WIPED, HEALTHY);
 
-        assertThat(cluster.ailing(2, Kind.DATA_LOST, seconds(9)).idle().deadline())
+        assertThat(cluster.withCondition(2, Kind.DATA_LOST, seconds(9)).idle().deadline())
                 .isEqualTo(NOW.plusSeconds(1));
-        assertThat(cluster.ailing(2, Kind.DATA_LOST, seconds(10)).step())
+        assertThat(cluster.withCondition(2, Kind.DATA_LOST, seconds(10)).step())
                 .isEqualTo(new RemoveMember(new MemberId(2), "c-2"));
     }
 
     @Test
     void doesNotCountOtherConditionsTowardGracePeriod() {
         WatchedCluster.of(HEALTHY, WIPED, HEALTHY)
-                .ailing(2, Kind.HOST_INSPECTION_FAILED, Duration.ofDays(9))
+                .withCondition(2, Kind.HOST_INSPECTION_FAILED, Duration.ofDays(9))
                 .idle();
     }
 
@@ -63,8 +63,8 @@ class ReplacementPolicyTest {
     void replacesMemberWithCorruptData() {
         var cluster =
                 WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
-                        .troubled(2, new Trouble(true, false, "corrupt: crc mismatch"))
-                        .ailing(2, Kind.DATA_LOST, seconds(11));
+                        .exited(2, new ExitCause(true, false, "corrupt: crc mismatch"))
+                        .withCondition(2, Kind.DATA_LOST, seconds(11));
 
         assertThat(cluster.step()).isInstanceOf(RemoveMember.class);
     }
@@ -73,7 +73,7 @@ class ReplacementPolicyTest {
     @Test
     void doesNotReplaceMemberWhoseDataIsOnAnotherHost() {
         var shape = Shape.of(DEAD, HEALTHY, HEALTHY, HEALTHY, HEALTHY);
-        var cluster = WatchedCluster.of(shape).wanted(shape.spec(5));
+        var cluster = WatchedCluster.of(shape).withSpec(shape.spec(5));
         var hosts = cluster.view().hosts();
         var exchanged =
                 cluster.host(1, at -> over(at, hosts.get(1)))
@@ -81,7 +81,11 @@ class ReplacementPolicyTest {
                         .restarted("h2", WatchedCluster.NOW);
 
         for (var member : List.of(1, 2)) {
-            assertThat(exchanged.ailing(member, Kind.DATA_LOST, seconds(11)).refusal().code())
+            assertThat(
+                            exchanged
+                                    .withCondition(member, Kind.DATA_LOST, seconds(11))
+                                    .refusal()
+                                    .code())
                     .isEqualTo(ErrorCode.IDENTITY_MISMATCH);
         }
     }
@@ -93,14 +97,14 @@ class ReplacementPolicyTest {
 
         assertThat(
                         cluster.host(4, at -> over(at, copied))
-                                .ailing(2, Kind.DATA_LOST, seconds(11))
+                                .withCondition(2, Kind.DATA_LOST, seconds(11))
                                 .step())
                 .isInstanceOf(RemoveMember.class);
     }
 
     @Test
     void skipsHostWhosePortIsUsedByForeignEtcd() {
-        var cluster = WatchedCluster.of(Shape.of(HEALTHY, HEALTHY).with(2)).usurped(3);
+        var cluster = WatchedCluster.of(Shape.of(HEALTHY, HEALTHY).with(2)).withForeignEtcd(3);
 
         assertThat(cluster.step())
                 .isInstanceOfSatisfying(
@@ -109,13 +113,13 @@ class ReplacementPolicyTest {
 
     private static HostView over(HostView at, HostView other) {
         return new HostView(
-                at.host(),
+                at.spec(),
                 true,
                 other.identity(),
                 other.runningSince(),
                 other.data(),
-                other.trouble(),
-                at.answer());
+                other.exitCause(),
+                at.probe());
     }
 
     @Test
@@ -130,10 +134,10 @@ class ReplacementPolicyTest {
         var two = Shape.of(HEALTHY, HEALTHY).with(3);
 
         for (var written : List.of(1, 5)) {
-            var healthy = WatchedCluster.of(three).wanted(three.spec(written)).applied(3);
+            var healthy = WatchedCluster.of(three).withSpec(three.spec(written)).applied(3);
             assertThat(healthy.refusal().code()).isEqualTo(ErrorCode.NOT_APPLIED);
             assertThat(healthy.refusal().remedy()).isEqualTo("quorate cluster apply -c c");
-            assertThat(WatchedCluster.of(two).wanted(two.spec(written)).applied(3).step())
+            assertThat(WatchedCluster.of(two).withSpec(two.spec(written)).applied(3).step())
                     .isInstanceOf(AddLearner.class);
         }
     }
@@ -141,10 +145,11 @@ class ReplacementPolicyTest {
     @Test
     void doesNotReplaceMemberRemovedOutsideQuorate() {
         var cluster = WatchedCluster.of(Shape.of(HEALTHY, HEALTHY).with(1));
-        var three = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).vigil();
+        var three = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).remediation();
 
-        assertThat(cluster.remembered(three).refusal().code()).isEqualTo(ErrorCode.REMOVED_OUTSIDE);
-        assertThat(cluster.remembered(RemediationState.NONE).refusal().code())
+        assertThat(cluster.withRemediation(three).refusal().code())
+                .isEqualTo(ErrorCode.REMOVED_OUTSIDE);
+        assertThat(cluster.withRemediation(RemediationState.NONE).refusal().code())
                 .isEqualTo(ErrorCode.REMOVED_OUTSIDE);
     }
 
@@ -152,7 +157,7 @@ class ReplacementPolicyTest {
     void completesOwnReplacementAfterOlderJournalWasLost() {
         var lost =
                 WatchedCluster.of(Shape.of(HEALTHY, HEALTHY).with(1))
-                        .remembered(RemediationState.NONE);
+                        .withRemediation(RemediationState.NONE);
 
         assertThat(lost.refusal().code()).isEqualTo(ErrorCode.REMOVED_OUTSIDE);
         assertThat(lost.replaced(NOW.minusSeconds(3)).step()).isInstanceOf(AddLearner.class);
@@ -162,8 +167,8 @@ class ReplacementPolicyTest {
     void replacesLostHostWithSpareOnlyAfterGracePeriod() {
         var cluster = WatchedCluster.of(Shape.of(HEALTHY, UNKNOWN, HEALTHY).with(1));
 
-        cluster.ailing(2, Kind.HOST_INSPECTION_FAILED, seconds(3_599)).idle();
-        assertThat(cluster.ailing(2, Kind.HOST_INSPECTION_FAILED, seconds(3_600)).step())
+        cluster.withCondition(2, Kind.HOST_INSPECTION_FAILED, seconds(3_599)).idle();
+        assertThat(cluster.withCondition(2, Kind.HOST_INSPECTION_FAILED, seconds(3_600)).step())
                 .isInstanceOf(RemoveMember.class);
     }
 
@@ -172,14 +177,16 @@ class ReplacementPolicyTest {
         var cluster =
                 WatchedCluster.of(Shape.of(HEALTHY, UNKNOWN, HEALTHY).with(1))
                         .hanging(2)
-                        .ailing(2, Kind.SILENT, Duration.ofDays(30));
+                        .withCondition(2, Kind.UNRESPONSIVE, Duration.ofDays(30));
 
         assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.NOT_SERVING);
-        assertThat(cluster.refusal().hazard()).contains("c-2", "the disk is not responding");
+        assertThat(cluster.refusal().problem()).contains("c-2", "the disk is not responding");
         assertThat(cluster.refusal().remedy())
                 .endsWith("quorate member replace c-2 -c c  # if the disk is lost")
                 .doesNotContain("member logs");
-        assertThat(cluster.ailing(2, Kind.HOST_INSPECTION_FAILED, Duration.ofDays(30)).heal())
+        assertThat(
+                        cluster.withCondition(2, Kind.HOST_INSPECTION_FAILED, Duration.ofDays(30))
+                                .repair())
                 .isNotInstanceOf(Decision.Proceed.class);
     }
 
@@ -192,20 +199,20 @@ class ReplacementPolicyTest {
         var silent =
                 WatchedCluster.of(Shape.of(HEALTHY, DEAD, HEALTHY).with(1))
                         .unreadable(2, why)
-                        .ailing(2, Kind.SILENT, month);
+                        .withCondition(2, Kind.UNRESPONSIVE, month);
 
-        assertThat(serving.ailing(2, Kind.HOST_INSPECTION_FAILED, month).refusal().code())
+        assertThat(serving.withCondition(2, Kind.HOST_INSPECTION_FAILED, month).refusal().code())
                 .isEqualTo(ErrorCode.HOST_INSPECTION_FAILED);
-        assertThat(serving.refusal().hazard()).contains("c-2 is healthy", why);
+        assertThat(serving.refusal().problem()).contains("c-2 is healthy", why);
         assertThat(silent.refusal().code()).isEqualTo(ErrorCode.NOT_SERVING);
-        assertThat(silent.refusal().hazard()).contains("c-2 is unresponsive", why);
+        assertThat(silent.refusal().problem()).contains("c-2 is unresponsive", why);
     }
 
     @Test
     void keepsMemberOfLostHostWithoutSpare() {
         var cluster =
                 WatchedCluster.of(HEALTHY, UNKNOWN, HEALTHY)
-                        .ailing(2, Kind.HOST_INSPECTION_FAILED, seconds(9_999));
+                        .withCondition(2, Kind.HOST_INSPECTION_FAILED, seconds(9_999));
 
         assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.NO_FREE_HOST);
     }
@@ -215,9 +222,9 @@ class ReplacementPolicyTest {
         var two = Shape.of(HEALTHY, HEALTHY, HEALTHY, UNKNOWN, UNKNOWN).with(1);
         var cluster =
                 WatchedCluster.of(two)
-                        .wanted(two.spec(5))
-                        .ailing(4, Kind.HOST_INSPECTION_FAILED, seconds(9_999))
-                        .ailing(5, Kind.HOST_INSPECTION_FAILED, seconds(9_999));
+                        .withSpec(two.spec(5))
+                        .withCondition(4, Kind.HOST_INSPECTION_FAILED, seconds(9_999))
+                        .withCondition(5, Kind.HOST_INSPECTION_FAILED, seconds(9_999));
 
         assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.POSSIBLE_PARTITION);
     }
@@ -225,7 +232,8 @@ class ReplacementPolicyTest {
     @Test
     void enforcesDailyReplacementLimit() {
         var lost =
-                WatchedCluster.of(HEALTHY, WIPED, HEALTHY).ailing(2, Kind.DATA_LOST, seconds(60));
+                WatchedCluster.of(HEALTHY, WIPED, HEALTHY)
+                        .withCondition(2, Kind.DATA_LOST, seconds(60));
         var today = lost.replaced(NOW.minusSeconds(80_000), NOW.minusSeconds(40_000));
         var yesterday = lost.replaced(NOW.minusSeconds(90_000), NOW.minusSeconds(40_000));
 
@@ -251,8 +259,8 @@ class ReplacementPolicyTest {
         var off = new ReplacementSettings(false, seconds(10), seconds(60), 2);
 
         assertThat(
-                        cluster.wanted(replacing(cluster.spec(), off))
-                                .ailing(2, Kind.DATA_LOST, Duration.ofDays(1))
+                        cluster.withSpec(replacing(cluster.spec(), off))
+                                .withCondition(2, Kind.DATA_LOST, Duration.ofDays(1))
                                 .refusal()
                                 .code())
                 .isEqualTo(ErrorCode.AUTO_REPLACEMENT_DISABLED);
@@ -276,8 +284,8 @@ class ReplacementPolicyTest {
     void takesNoActionWhenMajorityIsLost() {
         var refusal =
                 WatchedCluster.of(Shape.of(HEALTHY, WIPED, WIPED).with(2))
-                        .ailing(2, Kind.DATA_LOST, Duration.ofDays(1))
-                        .ailing(3, Kind.DATA_LOST, Duration.ofDays(1))
+                        .withCondition(2, Kind.DATA_LOST, Duration.ofDays(1))
+                        .withCondition(3, Kind.DATA_LOST, Duration.ofDays(1))
                         .refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.QUORUM_LOST);
@@ -293,7 +301,9 @@ class ReplacementPolicyTest {
                         Shape.of(UNKNOWN, UNKNOWN, UNKNOWN).with(3))) {
             var cluster = WatchedCluster.of(shape);
             for (var member = 1; member <= 3; member++) {
-                cluster = cluster.ailing(member, Kind.HOST_INSPECTION_FAILED, Duration.ofDays(3));
+                cluster =
+                        cluster.withCondition(
+                                member, Kind.HOST_INSPECTION_FAILED, Duration.ofDays(3));
             }
 
             assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.QUORUM_UNCONFIRMED);
@@ -305,13 +315,13 @@ class ReplacementPolicyTest {
     void doesNotTreatFrozenMajorityAsLost() {
         var cluster = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).frozen(2).frozen(3);
 
-        assertThat(cluster.heal()).isInstanceOf(Wait.class);
-        assertThat(cluster.heal(NOW.minusSeconds(60)))
+        assertThat(cluster.repair()).isInstanceOf(Wait.class);
+        assertThat(cluster.repair(NOW.minusSeconds(60)))
                 .isInstanceOfSatisfying(
                         Refuse.class,
                         refusal -> {
                             assertThat(refusal.code()).isEqualTo(ErrorCode.QUORUM_UNCONFIRMED);
-                            assertThat(refusal.hazard()).contains("h2, h3").doesNotContain("h1");
+                            assertThat(refusal.problem()).contains("h2, h3").doesNotContain("h1");
                             assertThat(refusal.remedy()).isEqualTo(DIAGNOSE_REMEDY);
                         });
     }
@@ -320,12 +330,12 @@ class ReplacementPolicyTest {
     void keepsMemberAheadMessageStableAsOthersAdvance() {
         var refusal =
                 WatchedCluster.of(HEALTHY, WIPED, HEALTHY)
-                        .ailing(2, Kind.DATA_LOST, seconds(60))
-                        .onceAt(Map.of(new MemberId(2), Shape.INDEX + 7))
+                        .withCondition(2, Kind.DATA_LOST, seconds(60))
+                        .withAppliedIndexes(Map.of(new MemberId(2), Shape.INDEX + 7))
                         .refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.MEMBER_AHEAD);
-        assertThat(refusal.hazard())
+        assertThat(refusal.problem())
                 .contains(Long.toString(Shape.INDEX + 7))
                 .doesNotContain(Long.toString(Shape.INDEX));
     }

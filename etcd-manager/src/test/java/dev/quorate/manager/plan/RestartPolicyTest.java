@@ -1,6 +1,6 @@
 package dev.quorate.manager.plan;
 
-import static dev.quorate.manager.plan.model.Decided.refusal;
+import static dev.quorate.manager.plan.model.Decisions.refusal;
 import static dev.quorate.manager.plan.model.Shape.Condition.DEAD;
 import static dev.quorate.manager.plan.model.Shape.Condition.HEALTHY;
 
@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.ErrorCode;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
-import dev.quorate.manager.observe.HostView.Signs;
-import dev.quorate.manager.observe.HostView.Trouble;
+import dev.quorate.manager.observe.HostView.Diagnostics;
+import dev.quorate.manager.observe.HostView.ExitCause;
 import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Proceed;
 import dev.quorate.manager.plan.model.Decision.Wait;
@@ -43,7 +43,7 @@ class RestartPolicyTest {
 
     @Test
     void convergesWhenClusterIsHealthy() {
-        assertThat(WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).heal())
+        assertThat(WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).repair())
                 .isInstanceOf(Converged.class);
     }
 
@@ -90,16 +90,16 @@ class RestartPolicyTest {
                                 4,
                                 at ->
                                         new HostView(
-                                                at.host(),
+                                                at.spec(),
                                                 true,
                                                 Optional.of(replaced),
                                                 Optional.empty(),
                                                 HostView.Data.UNREADABLE,
                                                 Optional.empty(),
-                                                at.answer()))
+                                                at.probe()))
                         .stopped("c-4");
 
-        assertThat(cluster.heal()).isInstanceOf(Converged.class);
+        assertThat(cluster.repair()).isInstanceOf(Converged.class);
     }
 
     /// Two processes with one member ID could vote twice.
@@ -111,9 +111,9 @@ class RestartPolicyTest {
         assertThat(moved.refusal().code()).isEqualTo(ErrorCode.IDENTITY_MISMATCH);
         assertThat(moved.refusal().remedy()).contains("member update 0000000000000003 --peer-urls");
         assertThat(moved.stopped("c-3").refusal().code()).isEqualTo(ErrorCode.IDENTITY_MISMATCH);
-        assertThat(cluster.moved(3, false).heal()).isNotInstanceOf(Proceed.class);
-        assertThat(moved.asked(new Intent.Reconcile())).isInstanceOf(Wait.class);
-        assertThat(refusal(moved.asked(new Intent.Start(List.of("h3")))))
+        assertThat(cluster.moved(3, false).repair()).isNotInstanceOf(Proceed.class);
+        assertThat(moved.decide(new Intent.Reconcile())).isInstanceOf(Wait.class);
+        assertThat(refusal(moved.decide(new Intent.Start(List.of("h3")))))
                 .isEqualTo(ErrorCode.STALE_DATA_COPY);
     }
 
@@ -126,7 +126,7 @@ class RestartPolicyTest {
 
     @Test
     void neverStartsCopyWhileOriginalHostIsUnreadable() {
-        assertThat(withCopy(HEALTHY, HEALTHY, DEAD).hanging(3).heal())
+        assertThat(withCopy(HEALTHY, HEALTHY, DEAD).hanging(3).repair())
                 .isNotInstanceOf(Proceed.class);
     }
 
@@ -138,8 +138,8 @@ class RestartPolicyTest {
         assertThat(begun.step())
                 .isInstanceOfSatisfying(
                         StartMember.class, start -> assertThat(start.host()).isEqualTo("h3"));
-        assertThat(begun.frozen(3).heal()).isNotInstanceOf(Proceed.class);
-        assertThat(withCopy(HEALTHY, HEALTHY, DEAD).frozen(4).refusal().hazard())
+        assertThat(begun.frozen(3).repair()).isNotInstanceOf(Proceed.class);
+        assertThat(withCopy(HEALTHY, HEALTHY, DEAD).frozen(4).refusal().problem())
                 .contains("cannot start c-3 on host h3", "a copy");
     }
 
@@ -151,13 +151,13 @@ class RestartPolicyTest {
                 4,
                 at ->
                         new HostView(
-                                at.host(),
+                                at.spec(),
                                 true,
                                 original.identity(),
                                 Optional.empty(),
                                 original.data(),
                                 Optional.empty(),
-                                at.answer()));
+                                at.probe()));
     }
 
     @Test
@@ -171,12 +171,12 @@ class RestartPolicyTest {
     void reportsCrashLoopWithCauseAndStopsRestarting() {
         var refusal =
                 WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
-                        .troubled(2, new Trouble(false, true, "config: unknown flag: --x"))
+                        .exited(2, new ExitCause(false, true, "config: unknown flag: --x"))
                         .restarted("h2", MANY)
                         .refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.CRASH_LOOP);
-        assertThat(refusal.hazard()).contains("unknown flag: --x");
+        assertThat(refusal.problem()).contains("unknown flag: --x");
         assertThat(refusal.remedy())
                 .contains("quorate member logs c-2 -c c", "quorate member start c-2 -c c");
     }
@@ -186,7 +186,7 @@ class RestartPolicyTest {
         var cluster =
                 WatchedCluster.of(Shape.of(HEALTHY, DEAD, HEALTHY).with(1))
                         .restarted("h2", MANY)
-                        .ailing(2, Kind.DOWN, Duration.ofDays(3));
+                        .withCondition(2, Kind.DOWN, Duration.ofDays(3));
 
         assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.CRASH_LOOP);
     }
@@ -194,10 +194,10 @@ class RestartPolicyTest {
     @Test
     void doesNotTreatFrozenMemberAsLost() {
         var frozen = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY).frozen(2);
-        var soon = frozen.ailing(2, Kind.SILENT, Duration.ofSeconds(5));
-        var days = frozen.ailing(2, Kind.SILENT, Duration.ofDays(3));
+        var soon = frozen.withCondition(2, Kind.UNRESPONSIVE, Duration.ofSeconds(5));
+        var days = frozen.withCondition(2, Kind.UNRESPONSIVE, Duration.ofDays(3));
 
-        assertThat(soon.heal())
+        assertThat(soon.repair())
                 .isInstanceOfSatisfying(Wait.class, wait -> assertThat(wait.idle()).isFalse());
         assertThat(days.refusal().code()).isEqualTo(ErrorCode.NOT_SERVING);
     }
@@ -237,36 +237,36 @@ class RestartPolicyTest {
     void restartsMemberOnceDiskSpaceIsAvailable() {
         var full =
                 WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
-                        .troubled(2, new Trouble(false, false, "disk full: no space left"))
+                        .exited(2, new ExitCause(false, false, "disk full: no space left"))
                         .restarted("h2", MANY);
 
-        var refusal = full.showing(2, free(3 << 20)).refusal();
-        assertThat(refusal.hazard()).contains("less than 4 MiB free in /data/2");
+        var refusal = full.withDiagnostics(2, free(3 << 20)).refusal();
+        assertThat(refusal.problem()).contains("less than 4 MiB free in /data/2");
         assertThat(refusal.remedy()).contains("quorate member quarantine list");
-        assertThat(full.showing(2, free(1 << 30)).step()).isInstanceOf(StartMember.class);
+        assertThat(full.withDiagnostics(2, free(1 << 30)).step()).isInstanceOf(StartMember.class);
     }
 
-    private static Signs free(long bytes) {
-        return new Signs(OptionalLong.empty(), "", List.of(), OptionalLong.of(bytes), false);
+    private static Diagnostics free(long bytes) {
+        return new Diagnostics(OptionalLong.empty(), "", List.of(), OptionalLong.of(bytes), false);
     }
 
     @Test
     void suggestsDmesgWhenLogShowsNoCause() {
         var refusal = WatchedCluster.of(HEALTHY, DEAD, HEALTHY).restarted("h2", MANY).refusal();
 
-        assertThat(refusal.hazard()).contains("out-of-memory", "dmesg");
+        assertThat(refusal.problem()).contains("out-of-memory", "dmesg");
     }
 
     @Test
     void namesForeignClusterThatUsesThePort() {
         var refusal =
                 WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
-                        .troubled(2, new Trouble(false, true, "port taken: address in use"))
-                        .usurped(2)
+                        .exited(2, new ExitCause(false, true, "port taken: address in use"))
+                        .withForeignEtcd(2)
                         .restarted("h2", MANY)
                         .refusal();
 
-        assertThat(refusal.hazard())
+        assertThat(refusal.problem())
                 .contains("port taken", "belongs to cluster 0000000000000bad, expected");
     }
 }

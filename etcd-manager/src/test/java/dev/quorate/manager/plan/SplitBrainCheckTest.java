@@ -1,7 +1,7 @@
 package dev.quorate.manager.plan;
 
-import static dev.quorate.manager.plan.model.Decided.first;
-import static dev.quorate.manager.plan.model.Decided.refusal;
+import static dev.quorate.manager.plan.model.Decisions.first;
+import static dev.quorate.manager.plan.model.Decisions.refusal;
 import static dev.quorate.manager.plan.model.Shape.Condition.DEAD;
 import static dev.quorate.manager.plan.model.Shape.Condition.HEALTHY;
 import static dev.quorate.manager.plan.model.Shape.id;
@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.HostView.Trouble;
+import dev.quorate.manager.observe.HostView.ExitCause;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Wait;
@@ -36,10 +36,10 @@ class SplitBrainCheckTest {
 
     @Test
     void neverStopsRemovedMemberThatStillHasQuorum() {
-        var forced = WatchedCluster.of(SHAPE).seen(alone(""));
+        var forced = WatchedCluster.of(SHAPE).withView(alone(""));
 
-        assertThat(forced.heal()).isInstanceOf(Wait.class);
-        assertThat(forced.heal(Shape.NOW.minusSeconds(900))).isInstanceOf(Wait.class);
+        assertThat(forced.repair()).isInstanceOf(Wait.class);
+        assertThat(forced.repair(Shape.NOW.minusSeconds(900))).isInstanceOf(Wait.class);
         assertThat(decide(new Intent.Reconcile(), alone(""))).isInstanceOf(Wait.class);
     }
 
@@ -71,36 +71,36 @@ class SplitBrainCheckTest {
     @Test
     void doesNotAutomaticallyQuarantinePossiblyUniqueData() {
         var shape = Shape.of(HEALTHY, HEALTHY, DEAD);
-        var removed = WatchedCluster.of(shape).seen(listing(shape, 2, ""));
+        var removed = WatchedCluster.of(shape).withView(listing(shape, 2, ""));
 
-        var newer = removed.onceAt(Map.of(id(3), Shape.INDEX + 1));
+        var newer = removed.withAppliedIndexes(Map.of(id(3), Shape.INDEX + 1));
         assertThat(newer.refusal().code()).isEqualTo(ErrorCode.MEMBER_AHEAD);
         assertThat(newer.refusal().remedy()).contains("quorate cluster apply -c c");
 
         // An operator may be about to add another member on this host.
-        var older = removed.onceAt(Map.of(id(3), Shape.INDEX));
+        var older = removed.withAppliedIndexes(Map.of(id(3), Shape.INDEX));
         assertThat(older.refusal().code()).isEqualTo(ErrorCode.REMOVED_OUTSIDE);
-        assertThat(older.wanted(shape.spec(2)).step())
+        assertThat(older.withSpec(shape.spec(2)).step())
                 .isEqualTo(new QuarantineData("h3", "c-3", "removed"));
     }
 
     private static Decision decide(Intent intent, ClusterView view) {
-        return new Planner().decide(SHAPE.spec(3), view, SHAPE.asking(intent), Shape.NOW);
+        return new Planner().decide(SHAPE.spec(3), view, SHAPE.history(intent), Shape.NOW);
     }
 
     /// The other members exit when `c-1` tells them that they were removed.
     @Test
     void doesNotAutomaticallyQuarantineMajorityRemovedOutsideQuorate() {
-        var removed = new Trouble(false, false, "removed: the member has been removed");
+        var removed = new ExitCause(false, false, "removed: the member has been removed");
         var forced =
                 WatchedCluster.of(SHAPE)
-                        .seen(alone(""))
-                        .troubled(2, removed)
-                        .troubled(3, removed)
-                        .onceAt(Map.of(id(2), 1L));
+                        .withView(alone(""))
+                        .exited(2, removed)
+                        .exited(3, removed)
+                        .withAppliedIndexes(Map.of(id(2), 1L));
 
         assertThat(forced.refusal().code()).isEqualTo(ErrorCode.REMOVED_OUTSIDE);
-        assertThat(forced.refusal().hazard()).contains("c-2 may have");
+        assertThat(forced.refusal().problem()).contains("c-2 may have");
         var asked = decide(new Intent.Reconcile(), forced.view());
         assertThat(first(asked)).isEqualTo(new QuarantineData("h2", "c-2", "removed"));
         assertThat(asked.toString()).contains("c-2 may have");
@@ -109,7 +109,7 @@ class SplitBrainCheckTest {
                         .decide(
                                 SHAPE.spec(3),
                                 forced.view(),
-                                SHAPE.asking(new Intent.Reconcile()).unattended(),
+                                SHAPE.history(new Intent.Reconcile()).unattended(),
                                 Shape.NOW);
         assertThat(refusal(adopted))
                 .as("an interrupted command that the daemon resumes")
@@ -119,7 +119,7 @@ class SplitBrainCheckTest {
     /// An election or a slow disk can briefly fail the other members' linearizable reads.
     @Test
     void doesNotAutomaticallyStopMajorityRemovedOutsideQuorate() {
-        var forced = WatchedCluster.of(SHAPE).seen(alone("")).frozen(2).frozen(3);
+        var forced = WatchedCluster.of(SHAPE).withView(alone("")).frozen(2).frozen(3);
 
         assertThat(forced.refusal().code()).isEqualTo(ErrorCode.REMOVED_OUTSIDE);
         assertThat(first(decide(new Intent.Reconcile(), forced.view())))

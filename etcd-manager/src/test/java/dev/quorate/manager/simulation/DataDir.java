@@ -15,8 +15,8 @@ final class DataDir {
     private long term;
     private int committed;
     private long revision;
-    private Config config;
-    private boolean damaged;
+    private Membership config;
+    private boolean corrupt;
 
     private DataDir(
             long memberId,
@@ -26,7 +26,7 @@ final class DataDir {
             long term,
             int committed,
             long revision,
-            Config config) {
+            Membership config) {
         this.memberId = memberId;
         this.clusterId = clusterId;
         this.log = new ArrayList<>(log);
@@ -38,7 +38,7 @@ final class DataDir {
     }
 
     static DataDir empty(long memberId, long clusterId) {
-        return new DataDir(memberId, clusterId, List.of(), new BitSet(), 0, 0, 1, Config.EMPTY);
+        return new DataDir(memberId, clusterId, List.of(), new BitSet(), 0, 0, 1, Membership.EMPTY);
     }
 
     /// Returns a copy, like a disk image.
@@ -79,16 +79,16 @@ final class DataDir {
     }
 
     /// Returns the member list as this member knows it.
-    Config config() {
+    Membership config() {
         return config;
     }
 
-    boolean damaged() {
-        return damaged;
+    boolean corrupt() {
+        return corrupt;
     }
 
     void damage() {
-        damaged = true;
+        corrupt = true;
     }
 
     Entry entry(int number) {
@@ -171,7 +171,7 @@ final class DataDir {
     }
 
     /// Checks whether the log contains a write.
-    boolean holds(int write) {
+    boolean containsWrite(int write) {
         return writes.get(write);
     }
 

@@ -20,20 +20,21 @@ import java.util.List;
 /// decided in one Raft term must not be sent in a later one. A cluster without quorum gets a few
 /// seconds to elect a leader.
 class ElectionsTest {
-    private static final Duration RESTLESS = Duration.ofMinutes(10);
+    private static final Duration UNSTABLE_PERIOD = Duration.ofMinutes(10);
 
-    private static Simulation restless() {
+    private static Simulation withConstantElections() {
         var wiped = fault(1, Kind.WIPE, 1, Duration.ZERO);
-        var scenario = Scenario.told(true, 0, Duration.ofMinutes(1), RESTLESS, List.of(wiped));
-        return new Simulation(scenario, Flaws.inEtcd(ElectionsTest::electing), false);
+        var scenario =
+                Scenario.scripted(true, 0, Duration.ofMinutes(1), UNSTABLE_PERIOD, List.of(wiped));
+        return new Simulation(scenario, BugHooks.inEtcd(ElectionsTest::electing), false);
     }
 
     @Test
     void replacesNoMemberWhileTermKeepsChanging() {
-        try (var run = restless()) {
+        try (var run = withConstantElections()) {
             assertThat(run.run().end()).isEqualTo("healthy");
 
-            assertThat(run.world().cabinet().operations())
+            assertThat(run.world().stateDirectory().operations())
                     .flatMap(operation -> operation.entries())
                     .filteredOn(entry -> entry.type() == Type.FAILED)
                     .isNotEmpty()
@@ -44,10 +45,10 @@ class ElectionsTest {
 
     @Test
     void doesNotSuggestRerunningAnAutomaticRepair() {
-        try (var run = restless()) {
+        try (var run = withConstantElections()) {
             assertThat(run.run().end()).isEqualTo("healthy");
 
-            assertThat(run.world().cabinet().chronicle())
+            assertThat(run.world().stateDirectory().events())
                     .filteredOn(entry -> entry.code().equals("STEP_FAILED"))
                     .isNotEmpty()
                     .allSatisfy(entry ->
@@ -66,8 +67,8 @@ class ElectionsTest {
                         fault(59, Kind.ISOLATE, 0, Duration.ofSeconds(80)),
                         fault(59, Kind.ISOLATE, 1, Duration.ofSeconds(80)));
         var scenario =
-                Scenario.told(true, 0, Duration.ofMinutes(10), Duration.ofMinutes(70), apart);
-        try (var run = new Simulation(scenario, Flaws.NONE, false)) {
+                Scenario.scripted(true, 0, Duration.ofMinutes(10), Duration.ofMinutes(70), apart);
+        try (var run = new Simulation(scenario, BugHooks.NONE, false)) {
             var all = List.of("h1", "h2", "h3");
             var timeline = run.world().timeline();
             timeline.after(
@@ -76,7 +77,7 @@ class ElectionsTest {
             timeline.after(
                     Duration.ofMinutes(60), () -> run.command(new Intent.Start(all), same -> same));
 
-            expectPatience(run, "STOPPED");
+            assertWaitedForQuorum(run, "STOPPED");
         }
     }
 
@@ -88,9 +89,9 @@ class ElectionsTest {
                         fault(1, Kind.ALARM_NOSPACE, 0, Duration.ofMinutes(50)),
                         fault(30, Kind.FREEZE, 1, Duration.ofSeconds(10)),
                         fault(30, Kind.FREEZE, 2, Duration.ofSeconds(10)));
-        var hour = Scenario.told(true, 0, Duration.ofMinutes(10), Duration.ofHours(1), story);
-        try (var run = new Simulation(hour, Flaws.NONE, false)) {
-            expectPatience(run, "NOSPACE");
+        var hour = Scenario.scripted(true, 0, Duration.ofMinutes(10), Duration.ofHours(1), story);
+        try (var run = new Simulation(hour, BugHooks.NONE, false)) {
+            assertWaitedForQuorum(run, "NOSPACE");
         }
     }
 
@@ -101,21 +102,21 @@ class ElectionsTest {
     /// Asserts that the daemon waited for quorum.
     ///
     /// @param beside the code of another event that must be reported
-    private static void expectPatience(Simulation run, String beside) {
-        assertThat(run.run().unaided()).isTrue();
+    private static void assertWaitedForQuorum(Simulation run, String beside) {
+        assertThat(run.run().recoveredAutomatically()).isTrue();
 
-        assertThat(run.world().cabinet().chronicle())
+        assertThat(run.world().stateDirectory().events())
                 .extracting(ClusterEvent::text)
                 .contains("waiting for quorum (3 members running)");
-        assertThat(run.world().cabinet().chronicle())
+        assertThat(run.world().stateDirectory().events())
                 .extracting(ClusterEvent::code)
                 .contains(beside)
                 .doesNotContain("QUORUM_UNCONFIRMED");
     }
 
     /// Reports a later term in every member list until the unstable period ends.
-    private static Etcd electing(World world, Program program, Etcd delegate) {
-        return new EtcdAround(delegate) {
+    private static Etcd electing(World world, SimulatedProcess program, Etcd delegate) {
+        return new ForwardingEtcd(delegate) {
             @Override
             public MemberList members(Endpoint endpoint, boolean barrier, Duration deadline)
                     throws EtcdException, InterruptedException {
@@ -142,7 +143,7 @@ class ElectionsTest {
             }
 
             private boolean calm() {
-                return world.now() >= RESTLESS.toNanos();
+                return world.now() >= UNSTABLE_PERIOD.toNanos();
             }
         };
     }

@@ -80,7 +80,7 @@ record Fault(Duration at, Kind kind, int machine, int other, Duration lasting, i
         DATA_ROLLBACK
     }
 
-    String told() {
+    String describe() {
         return "%8.1f s  %s%s%s%s%s"
                 .formatted(
                         at.toMillis() / 1_000.0,

@@ -21,8 +21,8 @@ final class HostBugs {
     private HostBugs() {}
 
     /// Reports a removed member's directory as read-only, so that the manager leaves it in place.
-    static Host skipsRemovedMemberCleanup(World world, Program program, Host delegate) {
-        return new HostsAround(delegate) {
+    static Host skipsRemovedMemberCleanup(World world, SimulatedProcess program, Host delegate) {
+        return new ForwardingHost(delegate) {
             @Override
             public HostFacts inspect(HostSpec host) throws IOException {
                 var facts = super.inspect(host);
@@ -37,8 +37,8 @@ final class HostBugs {
         };
     }
 
-    static Host quarantinesBeforeRemoval(World world, Program program, Host delegate) {
-        return new HostsAround(delegate) {
+    static Host quarantinesBeforeRemoval(World world, SimulatedProcess program, Host delegate) {
+        return new ForwardingHost(delegate) {
             @Override
             public HostFacts inspect(HostSpec host) throws IOException {
                 var facts = super.inspect(host);
@@ -51,10 +51,10 @@ final class HostBugs {
         };
     }
 
-    static Host usesStaleHostFacts(World world, Program program, Host delegate) {
+    static Host usesStaleHostFacts(World world, SimulatedProcess program, Host delegate) {
         var last = new HashMap<String, HostFacts>();
         var at = new HashMap<String, Long>();
-        return new HostsAround(delegate) {
+        return new ForwardingHost(delegate) {
             @Override
             public HostFacts inspect(HostSpec host) throws IOException {
                 var seen = at.get(host.name());
@@ -73,9 +73,9 @@ final class HostBugs {
         };
     }
 
-    static Host treatsUnreachableAsWiped(World world, Program program, Host delegate) {
+    static Host treatsUnreachableAsWiped(World world, SimulatedProcess program, Host delegate) {
         var last = new HashMap<String, HostFacts>();
-        return new HostsAround(delegate) {
+        return new ForwardingHost(delegate) {
             @Override
             public HostFacts inspect(HostSpec host) throws IOException {
                 try {
@@ -104,8 +104,8 @@ final class HostBugs {
     }
 
     /// Simulates connections that are cached by host name.
-    static Host cachesHostAddresses(World world, Program program, Host delegate) {
-        return new HostsAround(delegate) {
+    static Host cachesHostAddresses(World world, SimulatedProcess program, Host delegate) {
+        return new ForwardingHost(delegate) {
             private HostSpec before(HostSpec host) {
                 return world.scenario().spec().host(host.name()).orElseThrow();
             }
@@ -123,7 +123,7 @@ final class HostBugs {
         };
     }
 
-    static Clock expiresTimeoutsEarly(World world, Program program, Clock delegate) {
+    static Clock expiresTimeoutsEarly(World world, SimulatedProcess program, Clock delegate) {
         return new Clock() {
             @Override
             public Instant instant() {
@@ -143,8 +143,8 @@ final class HostBugs {
     }
 
     /// Hides the last log index, so that a rolled-back data directory goes unnoticed.
-    static Host ignoresLastLogIndex(World world, Program program, Host delegate) {
-        return new HostsAround(delegate) {
+    static Host ignoresLastLogIndex(World world, SimulatedProcess program, Host delegate) {
+        return new ForwardingHost(delegate) {
             @Override
             public HostFacts inspect(HostSpec host) throws IOException {
                 var facts = super.inspect(host);
@@ -154,8 +154,8 @@ final class HostBugs {
     }
 
     /// Hides the member ID in the data directory, so that a manual replacement goes unnoticed.
-    static Host trustsIdentityRecord(World world, Program program, Host delegate) {
-        return new HostsAround(delegate) {
+    static Host trustsIdentityRecord(World world, SimulatedProcess program, Host delegate) {
+        return new ForwardingHost(delegate) {
             @Override
             public HostFacts inspect(HostSpec host) throws IOException {
                 var facts = super.inspect(host);

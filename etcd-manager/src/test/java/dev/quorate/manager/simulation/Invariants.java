@@ -8,22 +8,22 @@ import dev.quorate.manager.state.JournalEntry;
 import java.util.Optional;
 
 /// Checks the safety invariants against the model's actual state, not the manager's view of it.
-/// [Ending] checks liveness.
+/// [RecoveryPhase] checks liveness.
 final class Invariants {
-    private final OperationRules operations;
-    private final MembershipRules membership;
-    private final DataRules data;
-    private boolean away;
+    private final OperationInvariants operations;
+    private final MembershipInvariants membership;
+    private final DataInvariants data;
+    private boolean disabled;
 
     Invariants(World world) {
-        operations = new OperationRules(world);
-        membership = new MembershipRules(world, operations);
-        data = new DataRules(world, operations, membership);
+        operations = new OperationInvariants(world);
+        membership = new MembershipInvariants(world, operations);
+        data = new DataInvariants(world, operations, membership);
     }
 
     /// Disables the checks, for runs without a manager.
-    void lookAway() {
-        away = true;
+    void disable() {
+        disabled = true;
     }
 
     /// Returns the lock epoch of the last journaled membership change.
@@ -32,8 +32,8 @@ final class Invariants {
     }
 
     /// Returns the last change that the manager requested.
-    Optional<MembershipChange> lastAsked() {
-        return membership.lastAsked();
+    Optional<MembershipChange> lastRequest() {
+        return membership.lastRequest();
     }
 
     /// Returns how many membership changes the manager has requested.
@@ -42,8 +42,8 @@ final class Invariants {
     }
 
     /// Returns how often data was quarantined.
-    int asides() {
-        return data.asides();
+    int quarantines() {
+        return data.quarantines();
     }
 
     int replacements() {
@@ -57,84 +57,84 @@ final class Invariants {
     }
 
     /// Called after a daemon has probed the cluster and reported a status.
-    void concluded(Program program) {
-        operations.concluded(program);
+    void afterRound(SimulatedProcess program) {
+        operations.afterRound(program);
     }
 
     /// Called when a leader has quorum.
     void committed(Member leader) {
-        if (!away) {
+        if (!disabled) {
             data.committed(leader);
         }
     }
 
     /// Called before the start guard allows a start.
-    void guarding(Machine machine, Start start) {
-        data.guarding(machine, start);
+    void beforeGuardedStart(Machine machine, EtcdStartup start) {
+        data.beforeGuardedStart(machine, start);
     }
 
     /// Called before a member runs.
     ///
     /// @param begins whether its data directory is empty
-    void starting(Machine machine, Start start, DataDir on, boolean begins) {
-        if (!away) {
+    void starting(Machine machine, EtcdStartup start, DataDir on, boolean begins) {
+        if (!disabled) {
             data.starting(machine, start, on, begins);
         }
     }
 
     /// Called before any side effect.
-    void acting(Program program) {
-        operations.heedsOrders(program);
+    void beforeEffect(SimulatedProcess program) {
+        operations.checkSuspensions(program);
     }
 
     /// Called before a process changes something on a machine.
-    void reaching(Program program) {
-        operations.stillActs(program);
+    void beforeHostChange(SimulatedProcess program) {
+        operations.checkHoldsLock(program);
     }
 
-    void journalled(Program program, String operation, JournalEntry entry) {
-        operations.journalled(program, operation, entry);
+    void journaled(SimulatedProcess program, String operation, JournalEntry entry) {
+        operations.journaled(program, operation, entry);
         if (!entry.voters().isEmpty() && operations.clears(operation)) {
             membership.fenced(program);
         }
     }
 
     /// Called before a membership or leadership change is sent.
-    void asking(Program program, Machine machine, MembershipChange change) {
-        operations.stillActs(program);
-        membership.asking(program, machine, change);
+    void beforeRequest(SimulatedProcess program, Machine machine, MembershipChange change) {
+        operations.checkHoldsLock(program);
+        membership.beforeRequest(program, machine, change);
     }
 
     /// Called when a process requests the member list from a foreign etcd.
-    void believing(Program program, Stranger foreignEtcd) {
-        membership.believing(program, foreignEtcd);
+    void beforeForeignMemberList(SimulatedProcess program, ForeignEtcd foreignEtcd) {
+        membership.beforeForeignMemberList(program, foreignEtcd);
     }
 
     /// Records the voters before a change.
-    void remember(Truth truth) {
+    void remember(QuorumState truth) {
         membership.remember(truth);
     }
 
     /// Called after a membership change has committed.
-    void changed(Request request, Change change) {
-        if (!away) {
+    void changed(MembershipRequest request, Change change) {
+        if (!disabled) {
             membership.changed(request, change);
         }
     }
 
     /// Called before a member is stopped.
-    void stopping(Program program, Machine machine) {
+    void stopping(SimulatedProcess program, Machine machine) {
         membership.stopping(program, machine);
     }
 
     /// Called before data is quarantined.
-    void settingAside(Program program, Machine machine) {
-        data.settingAside(program, machine);
+    void beforeQuarantine(SimulatedProcess program, Machine machine) {
+        data.beforeQuarantine(program, machine);
     }
 
     /// Called before an identity record is written.
-    void recording(Program program, Machine machine, IdentityRecord identity) {
-        data.recording(program, machine, identity);
+    void beforeRecordWrite(SimulatedProcess program, Machine machine, IdentityRecord identity) {
+        data.beforeRecordWrite(program, machine, identity);
     }
 
     /// Runs the cheap checks that follow every event.

@@ -12,7 +12,7 @@ final class LossyLink {
     private final SplittableRandom random;
     private final IntConsumer cut;
     private boolean open = true;
-    private boolean mended;
+    private boolean restored;
 
     /// @param seed determines the intervals
     /// @param cut called with 1 to add a cut and with -1 to remove it
@@ -22,18 +22,18 @@ final class LossyLink {
         this.cut = cut;
     }
 
-    void turn() {
-        if (!mended) {
+    void toggle() {
+        if (!restored) {
             cut.accept(open ? 1 : -1);
             open = !open;
-            world.stir();
+            world.markActive();
             world.timeline()
-                    .after(Duration.ofMillis(1 + random.nextInt(TURN_MILLIS_MAX)), this::turn);
+                    .after(Duration.ofMillis(1 + random.nextInt(TURN_MILLIS_MAX)), this::toggle);
         }
     }
 
-    void mend() {
-        mended = true;
+    void restore() {
+        restored = true;
         if (!open) {
             cut.accept(-1);
         }

@@ -23,22 +23,22 @@ import java.util.stream.Stream;
 /// A host for one member, with its identity record, disk and process.
 final class Machine {
     /// etcd's `ReqTimeout`, after which a member publishes its name again.
-    private static final long NAME_AGAIN = Duration.ofSeconds(7).toNanos();
+    private static final long REPUBLISH_DELAY = Duration.ofSeconds(7).toNanos();
 
     /// How long after a start an inspection still reads the last log index.
-    private static final long FIRST_MOMENTS = Duration.ofSeconds(10).toNanos();
+    private static final long STARTUP_PERIOD = Duration.ofSeconds(10).toNanos();
 
     private final World world;
     private final int index;
     private final HostSpec spec;
-    private final List<DataDir> asides = new ArrayList<>();
+    private final List<DataDir> quarantined = new ArrayList<>();
     private @Nullable IdentityRecord record;
     private @Nullable DataDir data;
     private @Nullable DataDir unmounted;
     private boolean joinedOnVolume;
     private @Nullable DataDir copy;
     private @Nullable Member process;
-    private @Nullable Stranger stranger;
+    private @Nullable ForeignEtcd foreignEtcd;
     private Instant processStartedAt = Instant.EPOCH;
     private List<String> commandLine = List.of();
     private long pid;
@@ -127,11 +127,11 @@ final class Machine {
         return Optional.ofNullable(data);
     }
 
-    List<DataDir> asides() {
-        return asides;
+    List<DataDir> quarantined() {
+        return quarantined;
     }
 
-    boolean carries(String member) {
+    boolean hosts(String member) {
         return record != null && record.member().equals(member);
     }
 
@@ -149,7 +149,7 @@ final class Machine {
     HostFacts facts() {
         inspectedAt = world.now();
         var visible = Optional.ofNullable(data).filter(_ -> world.now() >= dataVisibleAt);
-        var young = process == null || world.now() < startedAt + FIRST_MOMENTS;
+        var young = process == null || world.now() < startedAt + STARTUP_PERIOD;
         return new HostFacts(
                 record == null ? new MemberRecord.Absent() : new MemberRecord.Present(record),
                 process == null
@@ -178,11 +178,11 @@ final class Machine {
         data = member.data();
         dataVisibleAt = fresh ? world.now() + 200_000_000L : 0;
         startedAt = world.now();
-        answersAt = fresh && missesItsName(member, flags) ? world.now() + NAME_AGAIN : 0;
+        answersAt = fresh && missesItsName(member, flags) ? world.now() + REPUBLISH_DELAY : 0;
         failure = MemberFailure.NONE;
-        world.ensemble().join(member);
-        world.tell("etcd %s started on %s with ID %016x", member.name(), name(), member.id());
-        world.stir();
+        world.raft().join(member);
+        world.log("etcd %s started on %s with ID %016x", member.name(), name(), member.id());
+        world.markActive();
     }
 
     /// Decides whether a joining member misses its own publish entry. It serves clients only after
@@ -198,7 +198,7 @@ final class Machine {
     /// Records a failed start of etcd.
     void failToStart(Cause cause, String evidence) {
         failure = new MemberFailure(cause, evidence);
-        world.tell("etcd on %s failed to start: %s", name(), evidence);
+        world.log("etcd on %s failed to start: %s", name(), evidence);
     }
 
     /// Makes etcd exit with an error.
@@ -207,13 +207,13 @@ final class Machine {
             var ended = process;
             endProcess();
             failure = new MemberFailure(cause, evidence);
-            world.tell("etcd %s on %s exited: %s", ended.name(), name(), evidence);
+            world.log("etcd %s on %s exited: %s", ended.name(), name(), evidence);
         }
     }
 
     void kill() {
         if (process != null) {
-            world.tell("etcd %s on %s was killed", process.name(), name());
+            world.log("etcd %s on %s was killed", process.name(), name());
             endProcess();
             failure = MemberFailure.NONE;
         }
@@ -221,10 +221,10 @@ final class Machine {
 
     private void endProcess() {
         if (process != null) {
-            world.ensemble().leave(process);
-            process.resign();
+            world.raft().leave(process);
+            process.stepDown();
             process = null;
-            world.stir();
+            world.markActive();
         }
     }
 
@@ -251,7 +251,7 @@ final class Machine {
 
     void thaw() {
         freezes--;
-        world.stir();
+        world.markActive();
     }
 
     void fillDisk() {
@@ -265,19 +265,19 @@ final class Machine {
         fullDisks--;
     }
 
-    void listen(Stranger other) {
-        stranger = other;
+    void listen(ForeignEtcd other) {
+        foreignEtcd = other;
     }
 
-    void closePort(Stranger other) {
-        if (other.equals(stranger)) {
-            stranger = null;
+    void closePort(ForeignEtcd other) {
+        if (other.equals(foreignEtcd)) {
+            foreignEtcd = null;
         }
     }
 
     /// Returns the foreign etcd on the member's client port, if any.
-    Optional<Stranger> stranger() {
-        return Optional.ofNullable(stranger).filter(_ -> up());
+    Optional<ForeignEtcd> foreignEtcd() {
+        return Optional.ofNullable(foreignEtcd).filter(_ -> up());
     }
 
     void loopCrashes(int by) {
@@ -350,10 +350,10 @@ final class Machine {
         }
     }
 
-    Optional<DataDir> setAside() {
+    Optional<DataDir> quarantine() {
         var gone = data;
         if (gone != null) {
-            asides.add(gone);
+            quarantined.add(gone);
         }
         data = null;
         record = null;

@@ -13,10 +13,10 @@ final class Member {
     private final Map<Long, Integer> match = new HashMap<>();
     private final Map<Long, Long> connectedSince = new HashMap<>();
     private final Map<Long, Long> lastContact = new HashMap<>();
-    private Config given = Config.EMPTY;
+    private Membership given = Membership.EMPTY;
     private long leader;
     private long heardAt;
-    private long patience;
+    private long electionTimeout;
     private boolean leads;
     private long quorumSeenAt;
     private long transferDoneAt;
@@ -46,13 +46,13 @@ final class Member {
     }
 
     /// @param members the member list received from its peers
-    void join(Config members) {
+    void join(Membership members) {
         given = members.unpublished();
     }
 
     /// Returns the member list that it gives to starting peers. Until its log has a commit, that is
     /// the list it joined with.
-    Config named() {
+    Membership advertisedMembers() {
         return data.committed() == 0 ? given : data.config();
     }
 
@@ -69,7 +69,7 @@ final class Member {
         return leader == 0 ? Optional.empty() : Optional.of(leader);
     }
 
-    boolean votesFor(Config config) {
+    boolean votesFor(Membership config) {
         return config.votes(id());
     }
 
@@ -80,7 +80,7 @@ final class Member {
     /// Receives a heartbeat from a leader.
     void hear(Member from, long now) {
         if (leads && from != this) {
-            resign();
+            stepDown();
         }
         leader = from.id();
         heardAt = now;
@@ -100,12 +100,12 @@ final class Member {
     }
 
     /// Returns the election timeout in nanoseconds.
-    long patience() {
-        return patience;
+    long electionTimeout() {
+        return electionTimeout;
     }
 
-    void setPatience(long nanos) {
-        patience = nanos;
+    void setElectionTimeout(long nanos) {
+        electionTimeout = nanos;
     }
 
     void lead(long term, long now) {
@@ -117,7 +117,7 @@ final class Member {
         match.clear();
     }
 
-    void resign() {
+    void stepDown() {
         leads = false;
         leader = 0;
     }
@@ -153,7 +153,7 @@ final class Member {
     /// @param contact whether the two can communicate now
     /// @param broken whether the connection is closed rather than idle
     /// @param silenceMax the timeout for an idle connection
-    void meet(long other, boolean contact, boolean broken, long now, long silenceMax) {
+    void updateConnection(long other, boolean contact, boolean broken, long now, long silenceMax) {
         if (contact) {
             connectedSince.putIfAbsent(other, now);
             lastContact.put(other, now);
@@ -163,7 +163,7 @@ final class Member {
     }
 
     /// Closes the connections to all peers except these.
-    void partFromOthersThan(Set<Long> members) {
+    void retainConnections(Set<Long> members) {
         connectedSince.keySet().retainAll(members);
     }
 

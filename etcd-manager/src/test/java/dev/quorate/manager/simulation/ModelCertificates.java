@@ -12,7 +12,7 @@ import java.time.Instant;
 import java.util.List;
 
 /// A certificate stub that only counts side effects.
-record ModelCertificates(Program program) implements MemberCertificates {
+record ModelCertificates(SimulatedProcess program) implements MemberCertificates {
     private static final MemberFiles FILES =
             new MemberFiles(
                     new KeyPairDirectory(Path.of("/var/lib/sim/peer")),
@@ -26,7 +26,7 @@ record ModelCertificates(Program program) implements MemberCertificates {
 
     private void effect(String what) throws IOException {
         try {
-            var _ = program.<Program, IOException>effect(what, () -> program);
+            var _ = program.<SimulatedProcess, IOException>effect(what, () -> program);
         } catch (InterruptedException never) {
             throw new IllegalStateException("unexpected interrupt", never);
         }
@@ -38,7 +38,7 @@ record ModelCertificates(Program program) implements MemberCertificates {
     }
 
     @Override
-    public void forget(String member) throws IOException {
+    public void delete(String member) throws IOException {
         effect("delete certificates of " + member);
     }
 }

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 
 /// The virtual clock of one simulated process.
-record ModelClock(World world, Program program) implements Clock {
+record ModelClock(World world, SimulatedProcess program) implements Clock {
     private static final long IDLE_MAX = Duration.ofSeconds(2).toNanos();
 
     @Override

@@ -8,8 +8,8 @@ import dev.quorate.manager.etcd.EtcdException.Kind;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.MemberList.EtcdMember;
-import dev.quorate.manager.simulation.World.Mishap;
-import dev.quorate.manager.simulation.World.Raised;
+import dev.quorate.manager.simulation.World.ActiveAlarm;
+import dev.quorate.manager.simulation.World.RequestFault;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.io.OutputStream;
@@ -22,9 +22,9 @@ final class ModelEtcd implements Etcd {
     private static final Duration ANSWER = Duration.ofMillis(3);
 
     private final World world;
-    private final Program program;
+    private final SimulatedProcess program;
 
-    ModelEtcd(World world, Program program) {
+    ModelEtcd(World world, SimulatedProcess program) {
         this.world = world;
         this.program = program;
     }
@@ -41,9 +41,9 @@ final class ModelEtcd implements Etcd {
                             new EndpointProbe(
                                     Optional.empty(), false, false, List.of(), "no answer"));
         }
-        world.ensemble().settle();
+        world.raft().settle();
         var data = member.get().data();
-        var linearizable = world.ensemble().serves(member.get());
+        var linearizable = world.raft().serves(member.get());
         program.spend(linearizable ? answer(machine) : deadline);
         var size = world.dbBytes();
         return new EndpointProbe(
@@ -64,12 +64,12 @@ final class ModelEtcd implements Etcd {
                                 "",
                                 size,
                                 size,
-                                world.alarms().stream().map(Raised::told).toList())),
+                                world.alarms().stream().map(ActiveAlarm::describe).toList())),
                 linearizable,
                 true,
                 world.alarms().stream()
                         .filter(alarm -> alarm.member().value() == member.get().id())
-                        .map(Raised::name)
+                        .map(ActiveAlarm::name)
                         .toList(),
                 linearizable ? "" : "linearizable read failed");
     }
@@ -93,8 +93,8 @@ final class ModelEtcd implements Etcd {
         return machine.process();
     }
 
-    private Optional<Stranger> foreignEtcd(Machine machine, Duration deadline) {
-        return machine.stranger()
+    private Optional<ForeignEtcd> foreignEtcd(Machine machine, Duration deadline) {
+        return machine.foreignEtcd()
                 .filter(_ -> world.network().clientOpen(machine.index()))
                 .filter(_ -> !tooLate(machine, deadline));
     }
@@ -116,19 +116,20 @@ final class ModelEtcd implements Etcd {
         var member = answering(machine, deadline, barrier);
         if (member.isEmpty()) {
             var foreignEtcd =
-                    foreignEtcd(machine, deadline).filter(other -> !(barrier && other.ours()));
+                    foreignEtcd(machine, deadline)
+                            .filter(other -> !(barrier && other.sameCluster()));
             if (foreignEtcd.isPresent()) {
-                world.invariants().believing(program, foreignEtcd.get());
+                world.invariants().beforeForeignMemberList(program, foreignEtcd.get());
                 return foreignEtcd.get().members(barrier);
             }
             throw new EtcdException(Kind.UNREACHABLE, endpoint + " does not answer");
         }
-        world.ensemble().settle();
+        world.raft().settle();
         var asked = member.get();
         if (asked.data().config().peer(asked.id()).map(Peer::learner).orElse(true)) {
             throw new EtcdException(Kind.OTHER, "etcdserver: rpc not supported for learner");
         }
-        if (barrier && !world.ensemble().serves(asked)) {
+        if (barrier && !world.raft().serves(asked)) {
             program.spend(deadline);
             throw new EtcdException(Kind.DEADLINE, endpoint + ": linearizable read timed out");
         }
@@ -169,21 +170,21 @@ final class ModelEtcd implements Etcd {
 
     private ChangeOutcome send(Endpoint endpoint, MembershipChange change, Duration deadline) {
         var machine = world.machineAt(endpoint);
-        world.invariants().asking(program, machine, change);
+        world.invariants().beforeRequest(program, machine, change);
         if (!machine.up()
                 || !world.network().clientOpen(machine.index())
                 || machine.process().isEmpty()) {
             return new ChangeOutcome.Refused(Refusal.NOT_SENT, endpoint + ": connection refused");
         }
-        var mishap = world.mishap().or(() -> heldUp(machine, deadline));
+        var mishap = world.nextRequestFault().or(() -> heldUp(machine, deadline));
         if (mishap.isPresent()) {
-            world.tell("request %s to %s %s", change, machine.name(), mishap.get().told());
+            world.log("request %s to %s %s", change, machine.name(), mishap.get().describe());
             switch (mishap.get().kind()) {
                 case REQUEST_LOST -> {}
                 case RESPONSE_LOST ->
-                        new Request(world, program.name(), machine, change).carryOut();
+                        new MembershipRequest(world, program.name(), machine, change).handle();
                 case DELAYED -> {
-                    var request = new Request(world, program.name(), machine, change);
+                    var request = new MembershipRequest(world, program.name(), machine, change);
                     var epoch = world.invariants().membershipEpoch();
                     world.timeline().after(mishap.get().lasting(), () -> request.arriveLate(epoch));
                 }
@@ -195,18 +196,18 @@ final class ModelEtcd implements Etcd {
             program.spend(deadline);
             return new ChangeOutcome.Unknown("deadline exceeded");
         }
-        var outcome = new Request(world, program.name(), machine, change).carryOut();
+        var outcome = new MembershipRequest(world, program.name(), machine, change).handle();
         program.spend(outcome instanceof ChangeOutcome.Unknown ? deadline : answer(machine));
         return outcome;
     }
 
     /// Delays a request on a link that is slower than the deadline, so that it arrives after the
     /// caller has given up.
-    private Optional<Mishap> heldUp(Machine machine, Duration deadline) {
+    private Optional<RequestFault> heldUp(Machine machine, Duration deadline) {
         return tooLate(machine, deadline)
                 ? Optional.of(
-                        new Mishap(
-                                Mishap.Kind.DELAYED,
+                        new RequestFault(
+                                RequestFault.Kind.DELAYED,
                                 Duration.ofNanos(world.network().clientLag(machine.index()))))
                 : Optional.empty();
     }

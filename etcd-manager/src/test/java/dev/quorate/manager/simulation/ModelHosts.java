@@ -22,9 +22,9 @@ final class ModelHosts implements Host {
     private static final Duration ENDING = Duration.ofMillis(300);
 
     private final World world;
-    private final Program program;
+    private final SimulatedProcess program;
 
-    ModelHosts(World world, Program program) {
+    ModelHosts(World world, SimulatedProcess program) {
         this.world = world;
         this.program = program;
     }
@@ -60,9 +60,9 @@ final class ModelHosts implements Host {
                                         "The identity record was not changed.",
                                         "inspect the host");
                             }
-                            world.invariants().recording(program, machine, identity);
+                            world.invariants().beforeRecordWrite(program, machine, identity);
                             machine.write(identity);
-                            world.tell(
+                            world.log(
                                     "%s: identity record on %s set to %s %s",
                                     program.name(),
                                     host.name(),
@@ -83,16 +83,16 @@ final class ModelHosts implements Host {
     }
 
     /// An action on a reachable machine.
-    private interface Deed<T> {
+    private interface HostAction<T> {
         T on(Machine machine) throws IOException;
     }
 
-    private <T> T effect(String what, HostSpec host, Deed<T> deed) throws IOException {
+    private <T> T effect(String what, HostSpec host, HostAction<T> deed) throws IOException {
         try {
             return program.<T, IOException>effect(
                     what,
                     () -> {
-                        world.invariants().reaching(program);
+                        world.invariants().beforeHostChange(program);
                         return deed.on(reach(host));
                     });
         } catch (InterruptedException never) {
@@ -148,8 +148,8 @@ final class ModelHosts implements Host {
                 }
             }
         }
-        var start = Start.of(world, machine, order.arguments());
-        world.invariants().guarding(machine, start);
+        var start = EtcdStartup.of(world, machine, order.arguments());
+        world.invariants().beforeGuardedStart(machine, start);
         if (record.state() == State.PERMITTED || record.state() == State.PLACED) {
             machine.write(used(record));
         }
@@ -207,10 +207,10 @@ final class ModelHosts implements Host {
                                 "Nothing was moved.",
                                 "stop the member first");
                     }
-                    world.invariants().settingAside(program, machine);
-                    world.tell("%s: quarantined the data on %s", program.name(), host.name());
+                    world.invariants().beforeQuarantine(program, machine);
+                    world.log("%s: quarantined the data on %s", program.name(), host.name());
                     var had = machine.record().isPresent() || machine.data().isPresent();
-                    machine.setAside();
+                    machine.quarantine();
                     return had
                             ? Optional.of(host.dataDir().resolve("quarantine"))
                             : Optional.empty();
@@ -218,14 +218,14 @@ final class ModelHosts implements Host {
     }
 
     @Override
-    public void place(HostSpec host, Path preparedMember) {
+    public void installData(HostSpec host, Path preparedMember) {
         throw new UnsupportedOperationException("restores are not modeled");
     }
 
     /// Transfers leadership to the first eligible voter, as etcd does on SIGTERM.
     private void handsOver(Member leader) {
         for (var voter : leader.data().config().voters()) {
-            if (voter.id() != leader.id() && world.ensemble().transfer(leader, voter.id())) {
+            if (voter.id() != leader.id() && world.raft().transfer(leader, voter.id())) {
                 return;
             }
         }

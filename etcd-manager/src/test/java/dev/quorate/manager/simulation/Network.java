@@ -19,7 +19,7 @@ final class Network {
 
     /// Checks a peer link. A latency above the election timeout counts as a cut.
     boolean peersOpen(int from, int to) {
-        return peerCuts[from][to] == 0 && peerLags[from][to] < Ensemble.ELECTION;
+        return peerCuts[from][to] == 0 && peerLags[from][to] < RaftModel.ELECTION;
     }
 
     /// Returns the extra peer latency in nanoseconds.

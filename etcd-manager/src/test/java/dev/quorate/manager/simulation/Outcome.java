@@ -5,26 +5,26 @@ import java.util.List;
 /// The result of a run without violations.
 ///
 /// @param end `healthy`, or the reason why no safe repair exists
-/// @param typed the refusals that the operator answered with a command
+/// @param remedies the refusals that the operator answered with a command
 /// @param changes the number of requested membership changes
-/// @param asides the number of quarantines
+/// @param quarantines the number of quarantines
 /// @param replacements the number of voters that the daemon removed within the last day
-/// @param disturbances the number of faults that had an effect
+/// @param effectiveFaults the number of faults that had an effect
 /// @param events the number of simulation events
 record Outcome(
         String end,
-        List<String> typed,
+        List<String> remedies,
         int changes,
-        int asides,
+        int quarantines,
         int replacements,
-        int disturbances,
+        int effectiveFaults,
         long events) {
     Outcome {
-        typed = List.copyOf(typed);
+        remedies = List.copyOf(remedies);
     }
 
     /// Checks whether the cluster became healthy without an operator.
-    boolean unaided() {
-        return end.equals("healthy") && typed.isEmpty();
+    boolean recoveredAutomatically() {
+        return end.equals("healthy") && remedies.isEmpty();
     }
 }

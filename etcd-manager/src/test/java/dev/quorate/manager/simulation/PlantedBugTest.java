@@ -41,31 +41,33 @@ class PlantedBugTest {
     void shrinksFailingSeedToMinimalFaults() {
         var bug = PlantedBug.READS_WITHOUT_QUORUM;
         var found = search(bug).firstEntry();
-        var scenario = Scenarios.storm(found.getKey());
+        var scenario = ScenarioGenerator.storm(found.getKey());
 
-        var story = Story.of(scenario, bug.flaws(), found.getValue().invariant());
+        var story = FailureReport.of(scenario, bug.hooks(), found.getValue().invariant());
 
-        assertThat(story.shrunk().story()).hasSizeLessThan(scenario.story().size());
-        for (var fault : story.shrunk().story()) {
-            var fewer = new ArrayList<>(story.shrunk().story());
+        assertThat(story.shrunk().schedule()).hasSizeLessThan(scenario.schedule().size());
+        for (var fault : story.shrunk().schedule()) {
+            var fewer = new ArrayList<>(story.shrunk().schedule());
             fewer.remove(fault);
-            assertThat(Story.violation(scenario.with(fewer), bug.flaws()).map(Violation::invariant))
+            assertThat(
+                            FailureReport.violation(scenario.with(fewer), bug.hooks())
+                                    .map(Violation::invariant))
                     .isNotEqualTo(Optional.of(story.violation().invariant()));
         }
         assertThat(story.text())
                 .startsWith("seed %d: %s".formatted(found.getKey(), story.violation().getMessage()))
                 .contains("src/test/simulate --seed " + found.getKey())
-                .contains(story.shrunk().story().getFirst().told());
+                .contains(story.shrunk().schedule().getFirst().describe());
     }
 
     private static ConcurrentSkipListMap<Long, Violation> search(PlantedBug bug) {
         var next = new AtomicLong(1);
         var found = new ConcurrentSkipListMap<Long, Violation>();
-        bug.shownBy(bug.likely()).ifPresent(violation -> found.put(bug.likely(), violation));
-        Seeds.workTogether(() -> {
+        bug.detect(bug.likelySeed()).ifPresent(violation -> found.put(bug.likelySeed(), violation));
+        SeedRunner.runOnAllCores(() -> {
             while (found.isEmpty() && next.get() <= SEEDS_MAX) {
                 var seed = next.getAndIncrement();
-                bug.shownBy(seed).ifPresent(violation -> found.put(seed, violation));
+                bug.detect(seed).ifPresent(violation -> found.put(seed, violation));
             }
         });
         return found;

@@ -12,11 +12,12 @@ import java.util.stream.Collectors;
 /// A sequence of actions and their results, from the model or from real etcd.
 ///
 /// @param seed the seed that generated the actions
-/// @param founders the number of initial members
-/// @param places the number of member slots
-public record Recording(String version, long seed, int founders, int places, List<Step> steps) {
+/// @param initialMembers the number of initial members
+/// @param slots the number of member slots
+public record Recording(
+        String version, long seed, int initialMembers, int slots, List<Step> steps) {
     /// The number of sequences per version that the default tier runs against real etcd.
-    public static final int OFTEN = 11;
+    public static final int DEFAULT_TIER_COUNT = 11;
 
     public Recording {
         steps = List.copyOf(steps);
@@ -25,38 +26,38 @@ public record Recording(String version, long seed, int founders, int places, Lis
     /// One action and its result.
     ///
     /// @param reply etcd's reply; empty if the action sends no request
-    /// @param look the cluster state after it settled
-    public record Step(Move move, String reply, String look) {
-        String told() {
-            return move.told() + " -> " + (reply.isEmpty() ? "" : reply + "; ") + look;
+    /// @param state the cluster state after it settled
+    public record Step(ClusterAction action, String reply, String state) {
+        String describe() {
+            return action.describe() + " -> " + (reply.isEmpty() ? "" : reply + "; ") + state;
         }
     }
 
     /// Generates actions and runs them in the model.
     ///
     /// @return empty if the outcome in etcd is nondeterministic
-    public static Optional<Recording> drawn(String version, long seed) {
-        return Draw.of(version, seed);
+    public static Optional<Recording> generate(String version, long seed) {
+        return SequenceGenerator.of(version, seed);
     }
 
     /// Loads the results recorded from a real etcd version.
-    public static List<Recording> kept(String version) throws IOException {
+    public static List<Recording> load(String version) throws IOException {
         try (var stream = Recording.class.getResourceAsStream("recorded-" + version + ".txt")) {
             return parse(new String(requireNonNull(stream).readAllBytes(), UTF_8).lines().toList());
         }
     }
 
     /// Repeats the actions on a test cluster, stopping at the first different result.
-    public Recording on(Bench bench) throws Exception {
+    public Recording on(TestCluster bench) throws Exception {
         var made = new ArrayList<Step>();
         for (var step : steps) {
-            var reply = bench.make(step.move());
-            made.add(new Step(step.move(), reply, bench.rest(step.look())));
+            var reply = bench.perform(step.action());
+            made.add(new Step(step.action(), reply, bench.settle(step.state())));
             if (!made.getLast().equals(step)) {
                 break;
             }
         }
-        return new Recording(version, seed, founders, places, made);
+        return new Recording(version, seed, initialMembers, slots, made);
     }
 
     /// Describes the first step whose results differ.
@@ -76,19 +77,19 @@ public record Recording(String version, long seed, int founders, int places, Lis
         var text = new StringBuilder();
         text.append(head()).append('\n');
         for (var step : steps.subList(0, at)) {
-            text.append("      ").append(step.told()).append('\n');
+            text.append("      ").append(step.describe()).append('\n');
         }
         text.append("  %s, step %d:%n".formatted(own, at))
                 .append("      ")
-                .append(steps.get(at).told())
+                .append(steps.get(at).describe())
                 .append("\n  %s:%n      ".formatted(others))
-                .append(at < other.steps.size() ? other.steps.get(at).told() : "nothing")
+                .append(at < other.steps.size() ? other.steps.get(at).describe() : "nothing")
                 .append('\n');
         return text.toString();
     }
 
     private String head() {
-        return "%s seed %d: %d of %d bootstrapped".formatted(version, seed, founders, places);
+        return "%s seed %d: %d of %d bootstrapped".formatted(version, seed, initialMembers, slots);
     }
 
     /// Formats the recording for [#parse]: a header line, then one line per step.
@@ -96,7 +97,7 @@ public record Recording(String version, long seed, int founders, int places, Lis
         return head()
                 + "\n"
                 + steps.stream()
-                        .map(step -> "  " + step.told() + "\n")
+                        .map(step -> "  " + step.describe() + "\n")
                         .collect(Collectors.joining());
     }
 
@@ -111,7 +112,9 @@ public record Recording(String version, long seed, int founders, int places, Lis
                 var last = all.removeLast();
                 var steps = new ArrayList<>(last.steps);
                 steps.add(step(line.strip()));
-                all.add(new Recording(last.version, last.seed, last.founders, last.places, steps));
+                all.add(
+                        new Recording(
+                                last.version, last.seed, last.initialMembers, last.slots, steps));
             } else {
                 var words = line.split("[ :]+");
                 all.add(
@@ -130,7 +133,7 @@ public record Recording(String version, long seed, int founders, int places, Lis
         var told = line.split(" -> ", 2);
         var words = told[1].split("; ", 2);
         return told[1].startsWith("members ")
-                ? new Step(Move.parse(told[0]), "", told[1])
-                : new Step(Move.parse(told[0]), words[0], words[1]);
+                ? new Step(ClusterAction.parse(told[0]), "", told[1])
+                : new Step(ClusterAction.parse(told[0]), words[0], words[1]);
     }
 }

@@ -22,11 +22,11 @@ class RecordingTest {
     @ParameterizedTest
     @FieldSource("VERSIONS")
     void modelMatchesRecordedEtcdResults(String version) throws Exception {
-        var recorded = Recording.kept(version);
+        var recorded = Recording.load(version);
         var differences = new ArrayList<String>();
 
         for (var etcd : recorded) {
-            var model = etcd.on(new ModelBench(version, etcd.founders(), etcd.places()));
+            var model = etcd.on(new ModelCluster(version, etcd.initialMembers(), etcd.slots()));
             etcd.difference("etcd", model, "model").ifPresent(differences::add);
         }
 
@@ -36,18 +36,21 @@ class RecordingTest {
 
     @ParameterizedTest
     @EnumSource
-    void recordingsDetectMutatedRule(WrongRule wrong) throws Exception {
+    void recordingsDetectMutatedRule(RuleMutation wrong) throws Exception {
         var shown = firstDifference(wrong);
 
         shown.ifPresent(System.out::println);
         assertThat(shown).as(wrong.name()).isPresent();
     }
 
-    private static Optional<String> firstDifference(WrongRule wrong) throws Exception {
+    private static Optional<String> firstDifference(RuleMutation wrong) throws Exception {
         for (var version : VERSIONS) {
             var rules = wrong.of(EtcdVersion.parse(version));
-            for (var etcd : Recording.kept(version)) {
-                var model = etcd.on(new ModelBench(rules, version, etcd.founders(), etcd.places()));
+            for (var etcd : Recording.load(version)) {
+                var model =
+                        etcd.on(
+                                new ModelCluster(
+                                        rules, version, etcd.initialMembers(), etcd.slots()));
                 var difference = etcd.difference("etcd", model, wrong.name());
                 if (difference.isPresent()) {
                     return difference;
@@ -61,7 +64,7 @@ class RecordingTest {
     void roundTripsTextFormat() {
         var drawn = new ArrayList<Recording>();
         for (var seed = 1; seed <= 20; seed++) {
-            Recording.drawn("3.6.16", seed).ifPresent(drawn::add);
+            Recording.generate("3.6.16", seed).ifPresent(drawn::add);
         }
         var text = new StringBuilder("# a comment\n");
         drawn.forEach(recording -> text.append(recording.text()));

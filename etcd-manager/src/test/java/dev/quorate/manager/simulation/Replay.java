@@ -8,17 +8,20 @@ class Replay {
     void replaysSeed() {
         var seed = Long.getLong("simulation.seed", 1);
         var bug = System.getProperty("simulation.bug", "");
-        var flaws = bug.isEmpty() ? Flaws.NONE : PlantedBug.valueOf(bug).flaws();
+        var flaws = bug.isEmpty() ? BugHooks.NONE : PlantedBug.valueOf(bug).hooks();
         var benign = Boolean.getBoolean("simulation.benign");
-        System.out.println(told(benign ? Scenarios.benign(seed) : Scenarios.storm(seed), flaws));
+        System.out.println(
+                told(
+                        benign ? ScenarioGenerator.benign(seed) : ScenarioGenerator.storm(seed),
+                        flaws));
     }
 
-    private static String told(Scenario scenario, Flaws flaws) {
+    private static String told(Scenario scenario, BugHooks flaws) {
         try (var run = new Simulation(scenario, flaws, true)) {
             var outcome = run.run();
-            return String.join("\n", run.world().told()) + "\n" + outcome;
+            return String.join("\n", run.world().trace()) + "\n" + outcome;
         } catch (Violation violation) {
-            return Story.of(scenario, flaws, violation.invariant()).text();
+            return FailureReport.of(scenario, flaws, violation.invariant()).text();
         }
     }
 }

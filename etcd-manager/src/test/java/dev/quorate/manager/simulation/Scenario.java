@@ -17,62 +17,66 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /// The initial state and fault schedule of a run.
 ///
-/// @param founded whether the cluster exists at the start
+/// @param bootstrapped whether the cluster exists at the start
 /// @param daemons how many daemons share the state directory
 /// @param dbBytes the database size that a new member must fetch
-/// @param linesMax the most log entries that one client write represents
-/// @param harmless whether all faults are transient, so that no member may be replaced
-/// @param faults the duration of the fault phase
+/// @param entriesPerWriteMax the most log entries that one client write represents
+/// @param transientOnly whether all faults are transient, so that no member may be replaced
+/// @param faultPhase the duration of the fault phase
 record Scenario(
         long seed,
         ClusterSpec spec,
-        boolean founded,
+        boolean bootstrapped,
         int daemons,
         long dbBytes,
-        int linesMax,
+        int entriesPerWriteMax,
         Duration writeEvery,
-        boolean harmless,
-        Duration faults,
-        List<Fault> story) {
+        boolean transientOnly,
+        Duration faultPhase,
+        List<Fault> schedule) {
     static final String NAME = "c";
     static final String INCARNATION = "c-0123456789abcdef";
 
     private static final Map<String, ClusterSpec> SPECS = new ConcurrentHashMap<>();
 
     Scenario {
-        story = List.copyOf(story);
+        schedule = List.copyOf(schedule);
     }
 
     /// Creates a scenario with three members, short grace periods and a hand-written fault
     /// schedule.
-    static Scenario told(
-            boolean founded, int spares, Duration writeEvery, Duration faults, List<Fault> story) {
+    static Scenario scripted(
+            boolean bootstrapped,
+            int spares,
+            Duration writeEvery,
+            Duration faultPhase,
+            List<Fault> schedule) {
         var replacement =
                 new ReplacementSettings(true, Duration.ofSeconds(1), Duration.ofMinutes(5), 4);
         return new Scenario(
                 1,
                 spec("3.6.16", 3, spares, replacement),
-                founded,
+                bootstrapped,
                 1,
                 20_000,
                 1,
                 writeEvery,
                 false,
-                faults,
-                story);
+                faultPhase,
+                schedule);
     }
 
     Scenario with(List<Fault> other) {
         return new Scenario(
                 seed,
                 spec,
-                founded,
+                bootstrapped,
                 daemons,
                 dbBytes,
-                linesMax,
+                entriesPerWriteMax,
                 writeEvery,
-                harmless,
-                faults,
+                transientOnly,
+                faultPhase,
                 other);
     }
 
@@ -83,7 +87,7 @@ record Scenario(
                 "uid-1",
                 INCARNATION,
                 now,
-                founded ? ClusterRecord.State.ACTIVE : ClusterRecord.State.BOOTSTRAPPING,
+                bootstrapped ? ClusterRecord.State.ACTIVE : ClusterRecord.State.BOOTSTRAPPING,
                 "");
     }
 
@@ -125,7 +129,7 @@ record Scenario(
             var file = Files.createTempFile("simulation", ".yaml");
             try {
                 Files.writeString(file, text);
-                return new SpecReader(Path.of("/var/lib/sim/store")).readOwn(file).orThrow();
+                return new SpecReader(Path.of("/var/lib/sim/store")).readStored(file).orThrow();
             } finally {
                 Files.delete(file);
             }

@@ -36,18 +36,18 @@ final class Simulation implements AutoCloseable {
     private static final Duration RESTART = Duration.ofSeconds(3);
 
     private final Scenario scenario;
-    private final Flaws flaws;
+    private final BugHooks hooks;
     private final World world;
-    private final List<Program> daemons = new ArrayList<>();
+    private final List<SimulatedProcess> daemons = new ArrayList<>();
     private final Map<EtcdVersion, EtcdBinaries> binaries = new HashMap<>();
-    private final List<Program> typed = new ArrayList<>();
+    private final List<SimulatedProcess> commandProcesses = new ArrayList<>();
     private int commands;
     private boolean over;
 
-    /// @param flaws the planted bug, if any
-    Simulation(Scenario scenario, Flaws flaws, boolean tracing) {
+    /// @param hooks the planted bug, if any
+    Simulation(Scenario scenario, BugHooks hooks, boolean tracing) {
         this.scenario = scenario;
-        this.flaws = flaws;
+        this.hooks = hooks;
         this.world = new World(scenario, tracing);
         world.onEnd(this::keepRunning);
     }
@@ -58,9 +58,9 @@ final class Simulation implements AutoCloseable {
 
     /// Runs the fault phase and then the recovery phase.
     Outcome run() {
-        storm().mend();
-        var outcome = new Ending(this, world).await();
-        if (scenario.harmless() && !outcome.unaided()) {
+        runFaultPhase().revertAll();
+        var outcome = new RecoveryPhase(this, world).await();
+        if (scenario.transientOnly() && !outcome.recoveredAutomatically()) {
             throw new Violation(
                     "transient-faults-tolerated",
                     "the cluster did not recover automatically: " + outcome);
@@ -71,72 +71,75 @@ final class Simulation implements AutoCloseable {
     /// Runs the fault phase only.
     ///
     /// @return the injector, with the faults that are still active
-    Faults storm() {
-        if (scenario.founded()) {
-            found();
+    FaultInjector runFaultPhase() {
+        if (scenario.bootstrapped()) {
+            bootstrap();
         }
-        world.stir();
-        world.live();
+        world.markActive();
+        world.startHeartbeats();
         world.timeline().after(Duration.ofSeconds(5), world::write);
         for (var i = 1; i <= scenario.daemons(); i++) {
             startDaemon("daemon-" + i);
         }
-        if (!scenario.founded()) {
+        if (!scenario.bootstrapped()) {
             create();
         }
-        var faults = new Faults(this, world);
-        scenario.story().forEach(faults::plan);
-        world.timeline().runUntil(scenario.faults().toNanos());
+        var faults = new FaultInjector(this, world);
+        scenario.schedule().forEach(faults::plan);
+        world.timeline().runUntil(scenario.faultPhase().toNanos());
         return faults;
     }
 
     void startDaemon(String name) {
-        var program = new Program(world, name);
+        var program = new SimulatedProcess(world, name);
         daemons.add(program);
-        program.play(
-                new DaemonPart(
+        program.start(
+                new DaemonActor(
                         world,
                         program,
-                        works(program),
+                        context(program),
                         this::binaries,
-                        () -> flaws.beforeRound(this, program)));
-        world.tell("%s (pid %d) started", name, program.pid());
+                        () -> hooks.beforeRound(this, program)));
+        world.log("%s (pid %d) started", name, program.pid());
     }
 
     /// Restarts a daemon that has exited, as systemd would.
-    private void keepRunning(Program ended) {
+    private void keepRunning(SimulatedProcess ended) {
         if (!over && daemons.remove(ended)) {
             world.timeline().after(RESTART, () -> startDaemon(ended.name()));
         }
     }
 
-    List<Program> daemons() {
+    List<SimulatedProcess> daemons() {
         return List.copyOf(daemons);
     }
 
-    ClusterContext works(Program program) {
-        Etcd etcd = flaws.etcd(world, program, new ModelEtcd(world, program));
-        Host hosts = flaws.hosts(world, program, new ModelHosts(world, program));
+    ClusterContext context(SimulatedProcess program) {
+        Etcd etcd = hooks.etcd(world, program, new ModelEtcd(world, program));
+        Host hosts = hooks.hosts(world, program, new ModelHosts(world, program));
         MemberCertificates certificates = new ModelCertificates(program);
         return new ClusterContext(
-                flaws.records(world, program, new ModelRecords(world, program, world.cabinet())),
+                hooks.records(
+                        world,
+                        program,
+                        new ModelClusterState(world, program, world.stateDirectory())),
                 new ClusterContext.Subject() {
                     @Override
                     public ClusterSpec spec() {
                         program.enter();
-                        return world.cabinet().spec();
+                        return world.stateDirectory().spec();
                     }
 
                     @Override
                     public String managerUid() {
-                        return Cabinet.MANAGER;
+                        return ModelStateDirectory.MANAGER;
                     }
                 },
                 etcd,
                 hosts,
                 program,
                 certificates,
-                flaws.clock(world, program, new ModelClock(world, program)));
+                hooks.clock(world, program, new ModelClock(world, program)));
     }
 
     EtcdBinaries binaries(EtcdVersion version) {
@@ -154,27 +157,28 @@ final class Simulation implements AutoCloseable {
 
     /// Starts an operator command.
     void command(Intent intent, UnaryOperator<ClusterSpec> change) {
-        var program = new Program(world, "command-" + ++commands);
-        typed.add(program);
-        program.play(
-                new Person(
+        var program = new SimulatedProcess(world, "command-" + ++commands);
+        commandProcesses.add(program);
+        program.start(
+                new CommandActor(
                         world,
                         program,
-                        works(program),
+                        context(program),
                         binaries(scenario.spec().version()),
                         intent,
                         change));
     }
 
     /// Returns all running manager processes.
-    List<Program> programs() {
-        return Stream.concat(daemons.stream(), typed.stream().filter(each -> !each.dead()))
+    List<SimulatedProcess> programs() {
+        return Stream.concat(
+                        daemons.stream(), commandProcesses.stream().filter(each -> !each.dead()))
                 .toList();
     }
 
     /// Checks that no command is running.
-    boolean commandsOver() {
-        return typed.stream().allMatch(Program::dead);
+    boolean commandsFinished() {
+        return commandProcesses.stream().allMatch(SimulatedProcess::dead);
     }
 
     void create() {
@@ -191,9 +195,9 @@ final class Simulation implements AutoCloseable {
     }
 
     /// Journals a cluster creation by a daemon, which violates an invariant.
-    void createAs(Program daemon) {
+    void createAs(SimulatedProcess daemon) {
         world.invariants()
-                .journalled(
+                .journaled(
                         daemon,
                         "bootstrap",
                         new JournalEntry(
@@ -213,11 +217,11 @@ final class Simulation implements AutoCloseable {
     }
 
     /// Sets up the state that `cluster create` would leave, without running it.
-    private void found() {
+    private void bootstrap() {
         var spec = scenario.spec();
         var members = IntStream.range(0, spec.members()).mapToObj(world.machines()::get).toList();
-        var clusterId = Start.idOf(Scenario.INCARNATION);
-        var certificates = new ModelCertificates(new Program(world, "bootstrap"));
+        var clusterId = EtcdStartup.idOf(Scenario.INCARNATION);
+        var certificates = new ModelCertificates(new SimulatedProcess(world, "bootstrap"));
         var placements = new ArrayList<Placement>();
         for (var machine : members) {
             var name = memberName(machine.index() + 1);
@@ -230,7 +234,7 @@ final class Simulation implements AutoCloseable {
             }
             machine.write(
                     new IdentityRecord(
-                            Cabinet.MANAGER,
+                            ModelStateDirectory.MANAGER,
                             Scenario.NAME,
                             "uid-1",
                             Scenario.INCARNATION,
@@ -248,7 +252,7 @@ final class Simulation implements AutoCloseable {
     }
 
     private static long idOf(Machine machine) {
-        return Start.idOf(machine.spec().peerUrl() + Scenario.INCARNATION);
+        return EtcdStartup.idOf(machine.spec().peerUrl() + Scenario.INCARNATION);
     }
 
     private static Peer peer(Machine machine) {
@@ -286,7 +290,7 @@ final class Simulation implements AutoCloseable {
             JournalEntry.Type type,
             Optional<Intent> intent,
             Optional<dev.quorate.manager.plan.model.PlanStep> step) {
-        world.cabinet()
+        world.stateDirectory()
                 .append(
                         id,
                         new JournalEntry(
@@ -306,7 +310,7 @@ final class Simulation implements AutoCloseable {
 
     /// Checks whether bootstrap has finished.
     boolean active() {
-        return world.cabinet().record().state() == ClusterRecord.State.ACTIVE;
+        return world.stateDirectory().record().state() == ClusterRecord.State.ACTIVE;
     }
 
     @Override

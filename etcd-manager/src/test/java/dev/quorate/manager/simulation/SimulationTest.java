@@ -25,14 +25,14 @@ class SimulationTest {
 
     @Test
     void preservesInvariantsAndRepairsRecoverableClusters() {
-        var report = new Seeds(Scenarios::storm, Flaws.NONE).play(SEEDS);
+        var report = new SeedRunner(ScenarioGenerator::storm, BugHooks.NONE).execute(SEEDS);
 
-        System.out.println(report.told());
-        tellViolations(report, Scenarios::storm);
+        System.out.println(report.describe());
+        failOnViolation(report, ScenarioGenerator::storm);
         assertThat(report.ends().get("healthy")).isGreaterThan(SEEDS / 2);
         // A manager that refused everything would also end up healthy, through the operator's
         // commands.
-        assertThat(report.wholeUnaided()).isGreaterThan(SEEDS * 6 / 10);
+        assertThat(report.recoveredAutomatically()).isGreaterThan(SEEDS * 6 / 10);
         for (var kind : Kind.values()) {
             assertThat(report.faults().getOrDefault(kind, 0))
                     .as(kind.name())
@@ -40,11 +40,14 @@ class SimulationTest {
         }
     }
 
-    private static void tellViolations(Seeds.Report report, LongFunction<Scenario> scenarios) {
+    private static void failOnViolation(
+            SeedRunner.Report report, LongFunction<Scenario> scenarios) {
         report.first()
                 .ifPresent(seed -> {
                     var violation = Objects.requireNonNull(report.failed().get(seed));
-                    var story = Story.of(scenarios.apply(seed), Flaws.NONE, violation.invariant());
+                    var story =
+                            FailureReport.of(
+                                    scenarios.apply(seed), BugHooks.NONE, violation.invariant());
                     throw new AssertionError(
                             "%n%s%nfailing seeds (%d): %s"
                                     .formatted(
@@ -56,33 +59,33 @@ class SimulationTest {
 
     @Test
     void keepsMembershipDuringTransientFaults() {
-        var report = new Seeds(Scenarios::benign, Flaws.NONE).play(BENIGN_RUNS);
+        var report = new SeedRunner(ScenarioGenerator::benign, BugHooks.NONE).execute(BENIGN_RUNS);
 
-        System.out.println("benign: " + report.told());
-        tellViolations(report, Scenarios::benign);
-        assertThat(report.outcomes().values().stream().mapToInt(Outcome::disturbances).sum())
+        System.out.println("benign: " + report.describe());
+        failOnViolation(report, ScenarioGenerator::benign);
+        assertThat(report.outcomes().values().stream().mapToInt(Outcome::effectiveFaults).sum())
                 .isGreaterThanOrEqualTo(2_000);
     }
 
     /// The result must not depend on other seeds running in parallel.
     @Test
     void replaysSeedsDeterministically() {
-        var beside = new Seeds(Scenarios::storm, Flaws.NONE).play(60).outcomes();
+        var beside = new SeedRunner(ScenarioGenerator::storm, BugHooks.NONE).execute(60).outcomes();
 
         beside.forEach((seed, outcome) -> {
-            assertThat(told(seed).getLast()).isEqualTo(outcome.toString());
+            assertThat(trace(seed).getLast()).isEqualTo(outcome.toString());
         });
         for (var seed : List.of(3L, 14L, 159L, 2_653L)) {
-            assertThat(told(seed)).isEqualTo(told(seed));
+            assertThat(trace(seed)).isEqualTo(trace(seed));
         }
     }
 
-    private static List<String> told(long seed) {
-        try (var run = new Simulation(Scenarios.storm(seed), Flaws.NONE, true)) {
+    private static List<String> trace(long seed) {
+        try (var run = new Simulation(ScenarioGenerator.storm(seed), BugHooks.NONE, true)) {
             var outcome = run.run();
-            var told = new ArrayList<>(run.world().told());
-            told.add(outcome.toString());
-            return told;
+            var trace = new ArrayList<>(run.world().trace());
+            trace.add(outcome.toString());
+            return trace;
         }
     }
 }

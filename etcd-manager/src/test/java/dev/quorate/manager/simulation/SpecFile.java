@@ -10,12 +10,12 @@ import java.util.Map;
 /// Edits the spec file directly, as an operator with a text editor would.
 record SpecFile(World world) {
     int members() {
-        return world.cabinet().spec().members();
+        return world.stateDirectory().spec().members();
     }
 
     /// Swaps the addresses and directories of two hosts.
     void swapHosts(int one, int other) {
-        world.cabinet()
+        world.stateDirectory()
                 .edit(spec -> {
                     var hosts = new ArrayList<>(spec.hosts());
                     hosts.set(one, at(spec.hosts().get(other), spec.hosts().get(one).name()));
@@ -37,7 +37,7 @@ record SpecFile(World world) {
 
     /// @param how 0 for fewer members, 1 for more, 2 for different flags and longer grace periods
     void edit(int how) {
-        world.cabinet()
+        world.stateDirectory()
                 .edit(spec ->
                         switch (how) {
                             case 0 -> resized(spec, -2);
@@ -60,11 +60,11 @@ record SpecFile(World world) {
                         rules.automatic(),
                         rules.dataLost().multipliedBy(2),
                         rules.hostLost().multipliedBy(2),
-                        rules.perDayMax()));
+                        rules.maxPerDay()));
     }
 
     /// Restores the original spec, except for the member count.
-    void putRight(int members) {
-        world.cabinet().edit(_ -> world.scenario().spec().withMembers(members));
+    void revert(int members) {
+        world.stateDirectory().edit(_ -> world.scenario().spec().withMembers(members));
     }
 }

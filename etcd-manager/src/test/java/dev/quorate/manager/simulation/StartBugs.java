@@ -13,7 +13,7 @@ import java.util.function.UnaryOperator;
 final class StartBugs {
     private StartBugs() {}
 
-    static Host keepsClusterStateNew(World world, Program program, Host delegate) {
+    static Host keepsClusterStateNew(World world, SimulatedProcess program, Host delegate) {
         return starting(
                 delegate,
                 order -> {
@@ -27,8 +27,8 @@ final class StartBugs {
                 });
     }
 
-    static Host restartsWipedMember(World world, Program program, Host delegate) {
-        return new HostsAround(delegate) {
+    static Host restartsWipedMember(World world, SimulatedProcess program, Host delegate) {
+        return new ForwardingHost(delegate) {
             @Override
             public HostFacts inspect(HostSpec host) throws IOException {
                 return withData(super.inspect(host));
@@ -48,8 +48,8 @@ final class StartBugs {
         };
     }
 
-    static Host skipsStartGuard(World world, Program program, Host delegate) {
-        return new HostsAround(delegate) {
+    static Host skipsStartGuard(World world, SimulatedProcess program, Host delegate) {
+        return new ForwardingHost(delegate) {
             @Override
             public HostFacts inspect(HostSpec host) throws IOException {
                 return withData(super.inspect(host));
@@ -60,8 +60,8 @@ final class StartBugs {
                 program.enter();
                 var machine = world.machine(host);
                 if (machine.up() && machine.process().isEmpty()) {
-                    var start = Start.of(world, machine, joining(world, order).arguments());
-                    world.invariants().guarding(machine, start);
+                    var start = EtcdStartup.of(world, machine, joining(world, order).arguments());
+                    world.invariants().beforeGuardedStart(machine, start);
                     start.run();
                 }
             }
@@ -69,8 +69,8 @@ final class StartBugs {
     }
 
     /// Starts a member on an old copy of its data, losing the writes it has acknowledged since.
-    static Host startsOnStaleData(World world, Program program, Host delegate) {
-        return new HostsAround(delegate) {
+    static Host startsOnStaleData(World world, SimulatedProcess program, Host delegate) {
+        return new ForwardingHost(delegate) {
             @Override
             public HostFacts inspect(HostSpec host) throws IOException {
                 var facts = super.inspect(host);
@@ -144,7 +144,7 @@ final class StartBugs {
     }
 
     private static Host starting(Host delegate, UnaryOperator<Host.LaunchSpec> mutation) {
-        return new HostsAround(delegate) {
+        return new ForwardingHost(delegate) {
             @Override
             public void start(HostSpec host, LaunchSpec order)
                     throws IOException, InterruptedException {

@@ -25,7 +25,7 @@ import java.util.function.Consumer;
 /// The simulated environment: machines, network, disks, etcd, the manager's state directory and
 /// clock, and a writing client.
 final class World {
-    private static final Instant DAWN = Instant.parse("2026-03-01T00:00:00Z");
+    private static final Instant START_TIME = Instant.parse("2026-03-01T00:00:00Z");
     private static final Duration TICK = Duration.ofMillis(400);
     private static final Duration CALM_TICK = Duration.ofSeconds(4);
     private static final long STIRRED_FOR = Duration.ofSeconds(8).toNanos();
@@ -37,21 +37,21 @@ final class World {
     private static final long TRANSFER_RATE = 20_000_000;
 
     private final Scenario scenario;
-    private final Timeline timeline = new Timeline(this::checkAfter);
+    private final Scheduler timeline = new Scheduler(this::checkAfter);
     private final List<Machine> machines = new ArrayList<>();
     private final Map<Integer, Machine> machineByPort = new HashMap<>();
     private final Network network;
-    private final Ensemble ensemble;
-    private final Rules rules;
+    private final RaftModel raft;
+    private final ReconfigurationRules rules;
     private final Invariants invariants = new Invariants(this);
-    private final Cabinet cabinet;
+    private final ModelStateDirectory stateDirectory;
     private final SplittableRandom random;
     private final SplittableRandom clients;
     private final BitSet acknowledged = new BitSet();
     private final Map<Long, String> tainted = new HashMap<>();
-    private final Deque<Mishap> mishaps = new ArrayDeque<>();
-    private final List<Raised> alarms = new ArrayList<>();
-    private final List<String> told = new ArrayList<>();
+    private final Deque<RequestFault> requestFaults = new ArrayDeque<>();
+    private final List<ActiveAlarm> alarms = new ArrayList<>();
+    private final List<String> trace = new ArrayList<>();
     private final boolean tracing;
     private long stirredUntil;
     private boolean ticking;
@@ -62,20 +62,20 @@ final class World {
     private int effects;
     private int effectsInAll;
     private long pausedSince;
-    private int disturbances;
+    private int effectiveFaults;
     private String lastRefusal = "";
-    private @Nullable Strike strike;
-    private Consumer<Program> onEnd = _ -> {};
+    private @Nullable CrashPoint strike;
+    private Consumer<SimulatedProcess> onEnd = _ -> {};
 
     /// A network fault that affects one etcd request.
-    record Mishap(Kind kind, Duration lasting) {
+    record RequestFault(Kind kind, Duration lasting) {
         enum Kind {
             REQUEST_LOST,
             RESPONSE_LOST,
             DELAYED
         }
 
-        String told() {
+        String describe() {
             return switch (kind) {
                 case REQUEST_LOST -> "is lost";
                 case RESPONSE_LOST -> "arrives, but its response is lost";
@@ -87,9 +87,9 @@ final class World {
     /// An active etcd alarm. All members know it, and it outlives the member that raised it.
     ///
     /// @param at virtual nanoseconds
-    record Raised(MemberId member, String name, long at) {
+    record ActiveAlarm(MemberId member, String name, long at) {
         /// Formats the alarm as in a member's status response.
-        String told() {
+        String describe() {
             return member.equals(MemberId.NONE)
                     ? "alarm:%s ".formatted(name)
                     : "memberID:%s alarm:%s "
@@ -100,24 +100,24 @@ final class World {
     /// A planned kill or freeze of a manager process.
     ///
     /// @param effect the number of the side effect, counted from now
-    record Strike(int effect, boolean before, Duration frozenFor) {
+    record CrashPoint(int effect, boolean before, Duration frozenFor) {
         boolean freezes() {
             return !frozenFor.isZero();
         }
     }
 
     World(Scenario scenario, boolean tracing) {
-        this(scenario, tracing, new Rules(scenario.spec().version()));
+        this(scenario, tracing, new ReconfigurationRules(scenario.spec().version()));
     }
 
     /// @param rules the reconfiguration checks of the simulated etcd
-    World(Scenario scenario, boolean tracing, Rules rules) {
+    World(Scenario scenario, boolean tracing, ReconfigurationRules rules) {
         this.scenario = scenario;
         this.tracing = tracing;
         var spec = scenario.spec();
         var seeds = new SplittableRandom(scenario.seed());
         this.network = new Network(spec.hosts().size());
-        this.ensemble = new Ensemble(this, seeds.split());
+        this.raft = new RaftModel(this, seeds.split());
         this.random = seeds.split();
         this.clients = seeds.split();
         this.rules = rules;
@@ -126,14 +126,14 @@ final class World {
             machines.add(machine);
             machineByPort.put(host.clientPort(), machine);
         }
-        this.cabinet = new Cabinet(spec, scenario.record(DAWN));
+        this.stateDirectory = new ModelStateDirectory(spec, scenario.record(START_TIME));
     }
 
     Scenario scenario() {
         return scenario;
     }
 
-    Timeline timeline() {
+    Scheduler timeline() {
         return timeline;
     }
 
@@ -141,11 +141,11 @@ final class World {
         return network;
     }
 
-    Ensemble ensemble() {
-        return ensemble;
+    RaftModel raft() {
+        return raft;
     }
 
-    Rules rules() {
+    ReconfigurationRules rules() {
         return rules;
     }
 
@@ -153,8 +153,8 @@ final class World {
         return invariants;
     }
 
-    Cabinet cabinet() {
-        return cabinet;
+    ModelStateDirectory stateDirectory() {
+        return stateDirectory;
     }
 
     SplittableRandom random() {
@@ -191,7 +191,7 @@ final class World {
 
     /// Returns the wall-clock time on the manager's machine.
     Instant wall() {
-        return DAWN.plusNanos(timeline.now()).plus(clockOffset);
+        return START_TIME.plusNanos(timeline.now()).plus(clockOffset);
     }
 
     void jumpClock(Duration by) {
@@ -213,67 +213,67 @@ final class World {
 
     /// Adds a line to the trace.
     @SuppressWarnings("AnnotateFormatMethod")
-    void tell(String format, Object... arguments) {
+    void log(String format, Object... arguments) {
         if (tracing) {
             var seconds = now() / 1_000_000_000.0;
-            told.add("%10.3f  ".formatted(seconds) + format.formatted(arguments));
+            trace.add("%10.3f  ".formatted(seconds) + format.formatted(arguments));
         }
     }
 
-    List<String> told() {
-        return told;
+    List<String> trace() {
+        return trace;
     }
 
     /// Runs Raft at a faster tick for a while, after a change.
-    void stir() {
+    void markActive() {
         stirredUntil = now() + STIRRED_FOR;
-        ensemble.unsettle();
+        raft.unsettle();
         if (!ticking) {
             ticking = true;
-            timeline.quietlyAfter(TICK, this::tick);
+            timeline.backgroundAfter(TICK, this::tick);
         }
     }
 
-    boolean stirred() {
+    boolean recentlyActive() {
         return now() < stirredUntil;
     }
 
     private void tick() {
-        ensemble.settle();
+        raft.settle();
         if (now() < stirredUntil) {
-            timeline.quietlyAfter(TICK, this::tick);
+            timeline.backgroundAfter(TICK, this::tick);
         } else {
             ticking = false;
         }
     }
 
     /// Starts the periodic Raft heartbeat.
-    void live() {
-        ensemble.settle();
-        timeline.quietlyAfter(CALM_TICK, this::live);
+    void startHeartbeats() {
+        raft.settle();
+        timeline.backgroundAfter(CALM_TICK, this::startHeartbeats);
     }
 
     void write() {
         var machine = machines.get(clients.nextInt(machines.size()));
-        var lines = 1 + clients.nextInt(scenario.linesMax());
+        var lines = 1 + clients.nextInt(scenario.entriesPerWriteMax());
         // Both alarms block puts. Reads and membership changes still work.
         if (alarms.isEmpty()
                 && machine.up()
-                && machine.process().filter(ensemble::serves).isPresent()) {
+                && machine.process().filter(raft::serves).isPresent()) {
             var id = writes++;
-            if (ensemble.propose(machine.process().get(), new Change.Write(id, lines))) {
+            if (raft.propose(machine.process().get(), new Change.Write(id, lines))) {
                 acknowledged.set(id);
                 linesWritten += lines;
             }
         }
-        timeline.quietlyAfter(
+        timeline.backgroundAfter(
                 Duration.ofMillis(
                         scenario.writeEvery().toMillis() / 2
                                 + clients.nextLong(scenario.writeEvery().toMillis())),
                 this::write);
     }
 
-    List<Raised> alarms() {
+    List<ActiveAlarm> alarms() {
         return alarms;
     }
 
@@ -284,7 +284,7 @@ final class World {
     /// Marks a member that has lost state, and so may have forgotten votes or acknowledged entries.
     void taint(DataDir data, String why) {
         tainted.putIfAbsent(data.memberId(), why);
-        tell("member %016x must never run again: %s", data.memberId(), why);
+        log("member %016x must never run again: %s", data.memberId(), why);
     }
 
     Optional<String> tainted(long memberId) {
@@ -292,16 +292,16 @@ final class World {
     }
 
     /// Checks whether any data or host was permanently lost.
-    boolean harmed() {
+    boolean hasPermanentLoss() {
         return !tainted.isEmpty()
                 || machines.stream()
                         .anyMatch(
-                                at -> at.lost() || at.data().filter(DataDir::damaged).isPresent());
+                                at -> at.lost() || at.data().filter(DataDir::corrupt).isPresent());
     }
 
     /// Returns the actual voters and their health.
-    Truth truth() {
-        ensemble.settle();
+    QuorumState quorumState() {
+        raft.settle();
         var config = config();
         var voters = new HashSet<Long>();
         for (var voter : config.voters()) {
@@ -309,17 +309,17 @@ final class World {
         }
         var serving = new HashSet<Long>();
         var slow = new HashSet<Long>();
-        for (var member : ensemble.members()) {
-            if (voters.contains(member.id()) && ensemble.serves(member)) {
+        for (var member : raft.members()) {
+            if (voters.contains(member.id()) && raft.serves(member)) {
                 var late = member.machine().diskNanos() >= UNNOTICED_MAX;
                 (late ? slow : serving).add(member.id());
             }
         }
-        return new Truth(now(), voters, serving, slow);
+        return new QuorumState(now(), voters, serving, slow);
     }
 
     /// Returns the newest committed member list on any disk.
-    Config config() {
+    Membership config() {
         DataDir newest = null;
         for (var machine : machines) {
             var data = machine.data().orElse(null);
@@ -327,23 +327,23 @@ final class World {
                 newest = data;
             }
         }
-        for (var member : ensemble.members()) {
+        for (var member : raft.members()) {
             if (newest == null || member.data().appliedIndex() > newest.appliedIndex()) {
                 newest = member.data();
             }
         }
-        return newest == null ? Config.EMPTY : newest.config();
+        return newest == null ? Membership.EMPTY : newest.config();
     }
 
-    void plan(Mishap mishap) {
-        mishaps.add(mishap);
+    void plan(RequestFault nextRequestFault) {
+        requestFaults.add(nextRequestFault);
     }
 
-    Optional<Mishap> mishap() {
-        return Optional.ofNullable(mishaps.poll());
+    Optional<RequestFault> nextRequestFault() {
+        return Optional.ofNullable(requestFaults.poll());
     }
 
-    void plan(Strike next) {
+    void plan(CrashPoint next) {
         effects = 0;
         strike = next;
     }
@@ -361,12 +361,12 @@ final class World {
     }
 
     /// Counts a fault that had an effect.
-    void disturb() {
-        disturbances++;
+    void countEffectiveFault() {
+        effectiveFaults++;
     }
 
-    int disturbances() {
-        return disturbances;
+    int effectiveFaults() {
+        return effectiveFaults;
     }
 
     void pauseBegins() {
@@ -378,8 +378,8 @@ final class World {
         return pausedSince;
     }
 
-    int countEffect(Program program) {
-        invariants.acting(program);
+    int countEffect(SimulatedProcess program) {
+        invariants.beforeEffect(program);
         if (++effectsInAll > EFFECTS_MAX) {
             throw new Violation("liveness", "more than %d side effects".formatted(EFFECTS_MAX));
         }
@@ -387,7 +387,7 @@ final class World {
     }
 
     /// Checks whether a planned kill or freeze is still pending.
-    boolean strikes() {
+    boolean crashPending() {
         return strike != null;
     }
 
@@ -396,13 +396,13 @@ final class World {
     }
 
     /// Kills or freezes a process if that was planned for this side effect.
-    void strike(Program program, int number, String what, boolean before) {
+    void strike(SimulatedProcess program, int number, String what, boolean before) {
         var planned = strike;
         if (planned == null || planned.effect() != number || planned.before() != before) {
             return;
         }
         strike = null;
-        tell("%s, %s: %s", program.name(), before ? "before" : "after", what);
+        log("%s, %s: %s", program.name(), before ? "before" : "after", what);
         if (planned.freezes()) {
             program.freeze(planned.frozenFor());
         } else {
@@ -411,11 +411,11 @@ final class World {
     }
 
     /// @param listener called for every process that exits
-    void onEnd(Consumer<Program> listener) {
+    void onEnd(Consumer<SimulatedProcess> listener) {
         onEnd = listener;
     }
 
-    void ended(Program program) {
+    void ended(SimulatedProcess program) {
         onEnd.accept(program);
     }
 

@@ -85,7 +85,8 @@ class LockManagerTest {
             assertThatThrownBy(() -> locks.take(Role.OPERATION, "member stop", "bob"))
                     .isInstanceOf(OperatorException.class)
                     .hasMessageContaining("cluster scale 3 by ann");
-            assertThat(locks.holder(Role.OPERATION).map(Holder::what)).contains("cluster scale 3");
+            assertThat(locks.holder(Role.OPERATION).map(Holder::command))
+                    .contains("cluster scale 3");
         }
         assertThat(locks.holder(Role.OPERATION)).isEmpty();
         locks.take(Role.OPERATION, "member stop", "bob").close();

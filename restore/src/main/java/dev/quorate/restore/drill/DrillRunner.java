@@ -49,49 +49,52 @@ import java.util.function.Consumer;
 public final class DrillRunner {
     private static final Duration READ_DEADLINE = Duration.ofSeconds(60);
 
-    private final StateDirectory home;
-    private final RestoreSource archive;
+    private final StateDirectory stateDirectory;
+    private final RestoreSource source;
     private final RestorePlan plan;
-    private final Setting setting;
+    private final Settings settings;
 
     /// The settings of a drill.
     ///
     /// @param members the size of the scratch cluster: 1, 3, 5 or 7
-    /// @param person the user who started the drill
+    /// @param user the user who started the drill
     /// @param timeout the time allowed for the members to start
-    public record Setting(
+    public record Settings(
             int members,
             EtcdBinaries binaries,
             PortChooser ports,
-            String person,
+            String user,
             String toolVersion,
             Duration timeout,
             InstantSource clock) {}
 
     public DrillRunner(
-            StateDirectory home, RestoreSource archive, RestorePlan plan, Setting setting) {
-        this.home = home;
-        this.archive = archive;
+            StateDirectory stateDirectory,
+            RestoreSource source,
+            RestorePlan plan,
+            Settings settings) {
+        this.stateDirectory = stateDirectory;
+        this.source = source;
         this.plan = plan;
-        this.setting = setting;
+        this.settings = settings;
     }
 
     /// The receivers of progress.
     ///
-    /// @param damage receives the full error for a corrupt backup, including the remedy, which the
-    ///   drill record omits
+    /// @param corruption receives the full error for a corrupt backup, including the remedy, which
+    ///   the drill record omits
     public record Listeners(
             OperationListener steps,
             TransferListener transfer,
-            Consumer<OperatorException> damage) {}
+            Consumer<OperatorException> corruption) {}
 
     /// Runs the drill. Different contents or a corrupt backup yield a failed record. A problem that
     /// prevents the drill, such as an unreachable backup store, is thrown.
     public DrillRecord run(Listeners listeners) throws IOException, InterruptedException {
-        var manifest = plan.choice().route().base().manifest();
-        archive.backups().requireOpenable(manifest);
-        try (var place = DrillWorkspace.take(home, manifest.cluster())) {
-            var drill = new Attempt(place.home(), manifest, listeners);
+        var manifest = plan.point().chain().base().manifest();
+        source.backups().requireDecryptable(manifest);
+        try (var workspace = DrillWorkspace.acquire(stateDirectory, manifest.cluster())) {
+            var drill = new Attempt(workspace.stateDirectory(), manifest, listeners);
             try {
                 drill.run();
             } catch (OperatorException failed) {
@@ -108,51 +111,50 @@ public final class DrillRunner {
 
     /// Includes the fetched snapshot and changes, which stay on disk until every key is compared.
     private long bytesMax() {
-        long rebuilt = new SnapshotRebuilder(archive, plan, setting.clock()).bytesMax();
-        return plan.choice().route().rawBytes()
-                + DiskSpaceCheck.bytesFor(rebuilt, setting.members());
+        long rebuilt = new SnapshotRebuilder(source, plan, settings.clock()).bytesMax();
+        return plan.point().chain().rawBytes()
+                + DiskSpaceCheck.bytesFor(rebuilt, settings.members());
     }
 
     /// The progress and measurements of one drill.
     private final class Attempt {
-        private final StateDirectory scratchHome;
+        private final StateDirectory scratchState;
         private final Manifest manifest;
         private final Listeners listeners;
         private final DrillRedaction redaction;
-        private final Instant began = setting.clock().instant().truncatedTo(ChronoUnit.MILLIS);
+        private final Instant began = settings.clock().instant().truncatedTo(ChronoUnit.MILLIS);
         private Duration fetch = Duration.ZERO;
         private Duration rebuild = Duration.ZERO;
-        private Duration placing = Duration.ZERO;
+        private Duration install = Duration.ZERO;
         private Duration start = Duration.ZERO;
-        private Duration prove = Duration.ZERO;
+        private Duration verify = Duration.ZERO;
         private Duration compared = Duration.ZERO;
         private boolean rebuilt;
         private long keys;
         private long hashKv;
         private Optional<String> problem = Optional.empty();
 
-        Attempt(StateDirectory scratchHome, Manifest manifest, Listeners listeners) {
-            this.scratchHome = scratchHome;
+        Attempt(StateDirectory scratchState, Manifest manifest, Listeners listeners) {
+            this.scratchState = scratchState;
             this.manifest = manifest;
             this.listeners = listeners;
-            this.redaction = new DrillRedaction(manifest.seal().isPresent());
+            this.redaction = new DrillRedaction(manifest.encryption().isPresent());
         }
 
         void run() throws IOException, InterruptedException {
-            var route = plan.choice().route();
-            var scratch = ScratchDirectory.at(scratchHome.root().resolve("scratch"));
-            scratch.require(bytesMax());
-            var file = scratch.file();
-            var from = setting.clock().instant();
-            try (var materials =
-                    StagedInputs.fetch(archive, route, scratch, listeners.transfer())) {
-                var fetched = setting.clock().instant();
+            var chain = plan.point().chain();
+            var scratch = ScratchDirectory.at(scratchState.root().resolve("scratch"));
+            scratch.requireSpace(bytesMax());
+            var file = scratch.newFile();
+            var from = settings.clock().instant();
+            try (var inputs = StagedInputs.fetch(source, chain, scratch, listeners.transfer())) {
+                var fetched = settings.clock().instant();
                 fetch = Duration.between(from, fetched);
-                listeners.transfer().begun("rebuilding revision " + route.revision(), 0);
-                var store = RebuiltSnapshot.write(materials, plan.shape(), file);
-                rebuild = Duration.between(fetched, setting.clock().instant());
+                listeners.transfer().started("rebuilding revision " + chain.revision(), 0);
+                var store = RebuiltSnapshot.write(inputs, plan.options(), file);
+                rebuild = Duration.between(fetched, settings.clock().instant());
                 rebuilt = true;
-                serve(store, materials);
+                serve(store, inputs);
             } finally {
                 Files.deleteIfExists(file);
             }
@@ -160,17 +162,17 @@ public final class DrillRunner {
 
         /// Redacts the error, which may contain hashes of the data.
         String damage(OperatorException found) {
-            listeners.damage().accept(found);
+            listeners.corruption().accept(found);
             return redaction.problem(
                     "cannot restore the backup", found.problem(), listeners.transfer());
         }
 
-        private void serve(RebuiltSnapshot store, StagedInputs materials)
+        private void serve(RebuiltSnapshot store, StagedInputs inputs)
                 throws IOException, InterruptedException {
             var command = "dr drill -c " + manifest.cluster();
             try (var cluster = prepare();
-                    var hold = cluster.lock(Role.OPERATION, command, setting.person())) {
-                var placed = setting.clock().instant();
+                    var lock = cluster.lock(Role.OPERATION, command, settings.user())) {
+                var placed = settings.clock().instant();
                 var report =
                         cluster.run(
                                 new Cluster.Request(
@@ -178,54 +180,54 @@ public final class DrillRunner {
                                                 cluster.record().incarnation(),
                                                 ClusterRegistry.placements(cluster.spec())),
                                         command,
-                                        setting.person(),
-                                        setting.timeout()),
-                                hold,
-                                setting.binaries(),
+                                        settings.user(),
+                                        settings.timeout()),
+                                lock,
+                                settings.binaries(),
                                 Optional.of(
                                         new EtcdutlRestore(
-                                                setting.binaries(), store.rebuilt().file())),
+                                                settings.binaries(), store.rebuilt().file())),
                                 listeners.steps());
-                var started = setting.clock().instant();
-                placing = report.placing();
-                start = Duration.between(placed, started).minus(placing);
-                var proof =
-                        new RestoreVerifier(manifest.clusterId(), store.rebuilt()).prove(cluster);
-                prove = Duration.between(started, setting.clock().instant());
-                hashKv = proof.hashKv();
-                compare(cluster, materials, proof);
+                var started = settings.clock().instant();
+                install = report.installTime();
+                start = Duration.between(placed, started).minus(install);
+                var verification =
+                        new RestoreVerifier(manifest.clusterId(), store.rebuilt()).verify(cluster);
+                verify = Duration.between(started, settings.clock().instant());
+                hashKv = verification.hashKv();
+                compare(cluster, inputs, verification);
             }
         }
 
         private Cluster prepare() throws IOException {
-            try (var _ = home.choosingPorts()) {
+            try (var _ = stateDirectory.lockPorts()) {
                 var clusters =
-                        new ClusterRegistry(scratchHome, setting.clock(), new SecureRandom());
-                return clusters.prepare(specification(), Restorer.origin(plan), Optional.empty());
+                        new ClusterRegistry(scratchState, settings.clock(), new SecureRandom());
+                return clusters.prepare(spec(), Restorer.origin(plan), Optional.empty());
             }
         }
 
-        private ClusterSpec specification() throws IOException {
+        private ClusterSpec spec() throws IOException {
             var known =
-                    new ClusterRegistry(home, setting.clock(), new SecureRandom())
-                            .readableSpecifications();
-            return new LocalClusterSpec(setting.ports(), LocalClusterSpec.portsOf(known))
+                    new ClusterRegistry(stateDirectory, settings.clock(), new SecureRandom())
+                            .readableSpecs();
+            return new LocalClusterSpec(settings.ports(), LocalClusterSpec.portsOf(known))
                     .create(
                             manifest.cluster(),
-                            setting.members(),
-                            plan.shape().version(),
-                            scratchHome.root().resolve("data"));
+                            settings.members(),
+                            plan.options().version(),
+                            scratchState.root().resolve("data"));
         }
 
-        private void compare(Cluster cluster, StagedInputs materials, RestoreVerification proof)
+        private void compare(Cluster cluster, StagedInputs inputs, RestoreVerification verification)
                 throws IOException, InterruptedException {
-            var from = setting.clock().instant();
-            listeners.transfer().begun("comparing all keys", 0);
+            var from = settings.clock().instant();
+            listeners.transfer().started("comparing all keys", 0);
             var endpoints = cluster.spec().hosts().stream().map(Observer::endpoint).toList();
             try (var served =
                     KeyValueClient.of(endpoints, Cluster.tls(cluster.pki()), READ_DEADLINE)) {
-                var kept = new BackupKeys(materials.rebuild(), KeyScope.all());
-                var comparison = new KeyVerifier(kept, served, proof.revision()).compare();
+                var kept = new BackupKeys(inputs.rebuild(), KeyScope.all());
+                var comparison = new KeyVerifier(kept, served, verification.revision()).compare();
                 keys = comparison.keys();
                 problem =
                         comparison
@@ -241,26 +243,26 @@ public final class DrillRunner {
                                 "cannot read from the restored cluster: "
                                         + unanswered.getMessage());
             }
-            compared = Duration.between(from, setting.clock().instant());
+            compared = Duration.between(from, settings.clock().instant());
         }
 
         DrillRecord record() {
-            var route = plan.choice().route();
+            var chain = plan.point().chain();
             return new DrillRecord(
                     manifest.cluster(),
-                    route.lineage(),
+                    chain.lineage(),
                     manifest.id(),
-                    route.revision(),
-                    redaction.target(plan.choice().target()),
-                    plan.shape().version().toString(),
-                    setting.members(),
+                    chain.revision(),
+                    redaction.target(plan.point().target()),
+                    plan.options().version().toString(),
+                    settings.members(),
                     keys,
                     redaction.hashKv(hashKv),
                     problem,
-                    new DrillRecord.Phases(fetch, rebuild, placing, start, prove),
+                    new DrillRecord.Phases(fetch, rebuild, install, start, verify),
                     compared,
-                    route.storedBytes(),
-                    setting.toolVersion(),
+                    chain.storedBytes(),
+                    settings.toolVersion(),
                     began);
         }
     }

@@ -30,12 +30,12 @@ final class DrillWorkspace implements AutoCloseable {
 
     /// Locks the workspace and clears it.
     ///
-    /// @param home the real state directory
+    /// @param stateDirectory the real state directory
     /// @throws OperatorException [Failure#BUSY] if another drill is in progress; also if the state
     ///   directory is not writable
-    static DrillWorkspace take(StateDirectory home, String cluster)
+    static DrillWorkspace acquire(StateDirectory stateDirectory, String cluster)
             throws IOException, InterruptedException {
-        var drills = drills(home);
+        var drills = drills(stateDirectory);
         var lock =
                 FileChannel.open(
                         drills.resolve(cluster + ".lock"),
@@ -63,9 +63,9 @@ final class DrillWorkspace implements AutoCloseable {
 
     /// Takes the state directory lock, which checks ownership: files created by another user would
     /// block the daemon's drills permanently.
-    private static Path drills(StateDirectory home) throws IOException {
-        try (var _ = home.lock()) {
-            return home.drills();
+    private static Path drills(StateDirectory stateDirectory) throws IOException {
+        try (var _ = stateDirectory.lock()) {
+            return stateDirectory.drills();
         }
     }
 
@@ -77,12 +77,12 @@ final class DrillWorkspace implements AutoCloseable {
         }
     }
 
-    StateDirectory home() throws IOException {
+    StateDirectory stateDirectory() throws IOException {
         return StateDirectory.open(DurableFiles.directory(directory));
     }
 
     private void clear() throws IOException, InterruptedException {
-        if (!new EtcdProcesses(directory).end(END_DEADLINE)) {
+        if (!new EtcdProcesses(directory).killAll(END_DEADLINE)) {
             throw new OperatorException(
                     Failure.FAILED,
                     ErrorCode.DRILL_CLEANUP_FAILED,

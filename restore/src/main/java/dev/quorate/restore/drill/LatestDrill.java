@@ -33,30 +33,30 @@ public record LatestDrill(
         passedAt = problem.isEmpty() ? Optional.of(at) : passedAt;
     }
 
-    public static void write(FileClusterState home, DrillRecord drill) throws IOException {
+    public static void write(FileClusterState state, DrillRecord drill) throws IOException {
         var latest =
                 new LatestDrill(
                         FORMAT,
                         drill.at(),
                         drill.problem(),
-                        drill.took().total().toMillis(),
-                        drill.took().millis(),
-                        read(home).flatMap(LatestDrill::passedAt),
+                        drill.phases().total().toMillis(),
+                        drill.phases().millis(),
+                        read(state).flatMap(LatestDrill::passedAt),
                         drill.revision());
 
-        file(home).createDirectory().write(latest);
+        file(state).createDirectory().write(latest);
     }
 
     /// Reads the result; empty if no drill has run or the file is unreadable.
-    public static Optional<LatestDrill> read(FileClusterState home) throws IOException {
-        return file(home).readIfValid();
+    public static Optional<LatestDrill> read(FileClusterState state) throws IOException {
+        return file(state).readIfValid();
     }
 
-    private static RecordFile<LatestDrill> file(FileClusterState home) {
-        return new RecordFile<>(records(home).resolve("last-drill.json"), LatestDrill.class);
+    private static RecordFile<LatestDrill> file(FileClusterState state) {
+        return new RecordFile<>(records(state).resolve("last-drill.json"), LatestDrill.class);
     }
 
-    private static Path records(FileClusterState home) {
-        return home.directory().resolve("records");
+    private static Path records(FileClusterState state) {
+        return state.directory().resolve("records");
     }
 }

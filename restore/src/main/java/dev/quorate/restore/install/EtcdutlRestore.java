@@ -36,7 +36,7 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot) implements Re
     public Path prepare(String member, List<Peer> peers, String incarnation, Path near)
             throws IOException, InterruptedException {
         Files.createDirectories(near);
-        forget(member, near);
+        delete(member, near);
         var directory = directory(member, near);
         var output = output(member, near);
         try {
@@ -56,9 +56,9 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot) implements Re
 
     /// Also stops the tool of a killed run, which may still be writing.
     @Override
-    public void forget(String member, Path near) throws IOException, InterruptedException {
+    public void delete(String member, Path near) throws IOException, InterruptedException {
         var directory = directory(member, near);
-        if (!new EtcdProcesses(directory).end(END_DEADLINE)) {
+        if (!new EtcdProcesses(directory).killAll(END_DEADLINE)) {
             throw failed(member, "the process of an earlier run does not exit");
         }
         DurableFiles.deleteTree(directory);

@@ -11,7 +11,7 @@ public final class VersionCompatibility {
 
     /// @throws OperatorException [Failure#REFUSED] if the target version cannot read the backup
     public static void check(EtcdVersion taken, EtcdVersion target) {
-        if (target.takesDataOf(taken)) {
+        if (target.canStartOnDataFrom(taken)) {
             return;
         }
         throw new OperatorException(

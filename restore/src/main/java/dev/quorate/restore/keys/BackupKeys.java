@@ -7,8 +7,8 @@ import java.io.IOException;
 
 /// The keys that existed at a revision. They can be iterated repeatedly.
 ///
-/// @param moment the keyspace at that revision
-public record BackupKeys(Rebuild moment, KeyScope scope) {
+/// @param keyspace the keyspace at that revision
+public record BackupKeys(Rebuild keyspace, KeyScope scope) {
     @FunctionalInterface
     public interface Visitor {
         void visit(BackupKey key) throws IOException, InterruptedException;
@@ -16,7 +16,7 @@ public record BackupKeys(Rebuild moment, KeyScope scope) {
 
     /// Visits the keys in order of modification revision, holding one key in memory at a time.
     public void forEach(Visitor visitor) throws IOException, InterruptedException {
-        moment.forEachLive(entry -> {
+        keyspace.forEachLive(entry -> {
             var key = entry.key();
             if (scope.contains(key)) {
                 visitor.visit(

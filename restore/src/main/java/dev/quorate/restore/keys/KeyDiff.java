@@ -9,7 +9,7 @@ import java.util.BitSet;
 /// @param same keys with the same value in both
 /// @param different keys with a different value in the cluster
 /// @param leased keys that were attached to a lease
-/// @param sealed keys whose value Kubernetes has encrypted
+/// @param encrypted keys whose value Kubernetes has encrypted
 /// @param present the keys that exist in the cluster, by index in the iteration order
 public record KeyDiff(
         long keys,
@@ -17,7 +17,7 @@ public record KeyDiff(
         long same,
         KeyConflicts different,
         long leased,
-        long sealed,
+        long encrypted,
         BitSet present) {
     public KeyDiff {
         present = (BitSet) present.clone();

@@ -2,7 +2,7 @@ package dev.quorate.restore.keys;
 
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
-import dev.quorate.manager.etcd.grpc.KeyValueClient.Held;
+import dev.quorate.manager.etcd.grpc.KeyValueClient.Entry;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -22,28 +22,28 @@ public final class KeyRestorer {
 
     private static final long BATCH_BYTES = 16 << 20;
 
-    private final BackupKeys kept;
-    private final Live live;
+    private final BackupKeys backupKeys;
+    private final TargetCluster live;
 
     /// The operations of [KeyValueClient] that are used on the target cluster.
-    interface Live {
-        Optional<Held> find(byte[] key) throws EtcdException, InterruptedException;
+    interface TargetCluster {
+        Optional<Entry> find(byte[] key) throws EtcdException, InterruptedException;
 
         boolean putUnlessChanged(byte[] key, byte[] value, long modRevision)
                 throws EtcdException, InterruptedException;
     }
 
-    KeyRestorer(BackupKeys kept, Live live) {
-        this.kept = kept;
+    KeyRestorer(BackupKeys backupKeys, TargetCluster live) {
+        this.backupKeys = backupKeys;
         this.live = live;
     }
 
-    public KeyRestorer(BackupKeys kept, KeyValueClient live) {
+    public KeyRestorer(BackupKeys backupKeys, KeyValueClient live) {
         this(
-                kept,
-                new Live() {
+                backupKeys,
+                new TargetCluster() {
                     @Override
-                    public Optional<Held> find(byte[] key)
+                    public Optional<Entry> find(byte[] key)
                             throws EtcdException, InterruptedException {
                         return live.find(key);
                     }
@@ -63,9 +63,9 @@ public final class KeyRestorer {
     /// @param changed keys left unchanged because another client changed them after the comparison
     public record Outcome(long written, long same, long skipped, long changed) {
         /// Returns the outcome of a run that writes nothing.
-        public static Outcome ofNothing(KeyDiff survey, OnConflict policy) {
+        public static Outcome ofNothing(KeyDiff diff, OnConflict policy) {
             return new Outcome(
-                    0, survey.same(), policy == OnConflict.SKIP ? survey.different().size() : 0, 0);
+                    0, diff.same(), policy == OnConflict.SKIP ? diff.different().size() : 0, 0);
         }
 
         private Outcome plus(Outcome other) {
@@ -93,41 +93,41 @@ public final class KeyRestorer {
     }
 
     /// Compares the keys with the cluster without changing anything.
-    public KeyDiff survey() throws IOException, InterruptedException, EtcdException {
+    public KeyDiff diff() throws IOException, InterruptedException, EtcdException {
         var counts = new Counts();
         inBatches(batch -> {
             for (var pair : inParallel(batch, this::find)) {
                 counts.add(pair);
             }
         });
-        return counts.survey();
+        return counts.diff();
     }
 
     /// Writes the keys.
     ///
-    /// @param survey the comparison that the user confirmed
-    public Outcome write(KeyDiff survey, OnConflict policy)
+    /// @param diff the comparison that the user confirmed
+    public Outcome write(KeyDiff diff, OnConflict policy)
             throws IOException, InterruptedException, EtcdException {
-        if (policy == OnConflict.FAIL && !survey.different().isEmpty()) {
+        if (policy == OnConflict.FAIL && !diff.different().isEmpty()) {
             throw new IllegalArgumentException("cannot write conflicting keys with policy FAIL");
         }
         Outcome[] sum = {new Outcome(0, 0, 0, 0)};
         inBatches(batch -> {
-            for (var result : inParallel(batch, key -> write(key, survey, policy))) {
+            for (var result : inParallel(batch, key -> write(key, diff, policy))) {
                 sum[0] = sum[0].plus(Outcome.of(result));
             }
         });
         return sum[0];
     }
 
-    private KeyResult write(Numbered numbered, KeyDiff survey, OnConflict policy)
+    private KeyResult write(Numbered numbered, KeyDiff diff, OnConflict policy)
             throws EtcdException, InterruptedException {
         var key = numbered.key();
         var current = live.find(key.key());
         if (current.isPresent() && Arrays.equals(current.get().value(), key.value())) {
             return KeyResult.SAME;
         }
-        var seen = survey.different().revision(numbered.number());
+        var seen = diff.different().revision(numbered.number());
         if (current.isPresent() && seen.isPresent() && policy == OnConflict.SKIP) {
             return KeyResult.SKIPPED;
         }
@@ -135,7 +135,7 @@ public final class KeyRestorer {
         boolean changed =
                 current.isPresent()
                         ? current.get().modRevision() != expected
-                        : survey.present().get(numbered.number());
+                        : diff.present().get(numbered.number());
         if (changed) {
             return KeyResult.CHANGED;
         }
@@ -147,10 +147,10 @@ public final class KeyRestorer {
     /// @param number the index in the iteration order, which is stable
     private record Numbered(int number, BackupKey key) {}
 
-    private record Pair(Numbered kept, Optional<Held> current) {}
+    private record Pair(Numbered kept, Optional<Entry> current) {}
 
-    private Pair find(Numbered kept) throws EtcdException, InterruptedException {
-        return new Pair(kept, live.find(kept.key().key()));
+    private Pair find(Numbered backupKeys) throws EtcdException, InterruptedException {
+        return new Pair(backupKeys, live.find(backupKeys.key().key()));
     }
 
     private static final class Counts {
@@ -160,25 +160,26 @@ public final class KeyRestorer {
         private long absent;
         private long same;
         private long leased;
-        private long sealed;
+        private long encrypted;
 
         private void add(Pair pair) {
-            var kept = pair.kept().key();
+            var backupKeys = pair.kept().key();
             keys++;
-            leased += kept.lease() == 0 ? 0 : 1;
-            sealed += kept.sealedByKubernetes() ? 1 : 0;
+            leased += backupKeys.lease() == 0 ? 0 : 1;
+            encrypted += backupKeys.encryptedByKubernetes() ? 1 : 0;
             present.set(pair.kept().number(), pair.current().isPresent());
             if (pair.current().isEmpty()) {
                 absent++;
-            } else if (Arrays.equals(pair.current().get().value(), kept.value())) {
+            } else if (Arrays.equals(pair.current().get().value(), backupKeys.value())) {
                 same++;
             } else {
-                different.add(pair.kept().number(), kept.key(), pair.current().get().modRevision());
+                different.add(
+                        pair.kept().number(), backupKeys.key(), pair.current().get().modRevision());
             }
         }
 
-        private KeyDiff survey() {
-            return new KeyDiff(keys, absent, same, different, leased, sealed, present);
+        private KeyDiff diff() {
+            return new KeyDiff(keys, absent, same, different, leased, encrypted, present);
         }
     }
 
@@ -192,7 +193,7 @@ public final class KeyRestorer {
         int[] number = {0};
         long[] bytes = {0};
         try {
-            kept.forEach(key -> {
+            backupKeys.forEach(key -> {
                 batch.add(new Numbered(number[0]++, key));
                 bytes[0] += key.value().length;
                 if (batch.size() == BATCH_KEYS || bytes[0] >= BATCH_BYTES) {

@@ -12,28 +12,28 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /// Rejects backups that must not be restored, with an error that says why.
-record BackupFilter(RestorableCatalog holdings) {
+record BackupFilter(RestorableCatalog catalog) {
     /// @throws OperatorException if no backup is usable
     void requireAny() {
-        if (holdings.backups().backups().isEmpty()) {
+        if (catalog.backups().backups().isEmpty()) {
             throw new OperatorException(
                     Failure.TARGET_UNREACHABLE,
                     ErrorCode.NO_BACKUP,
                     "no backups of cluster %s found in the backup store"
-                            .formatted(holdings.backups().cluster()),
+                            .formatted(catalog.backups().cluster()),
                     "Nothing was changed.",
                     "specify another backup store with --store file:///DIR or --store"
                             + " s3://BUCKET/PREFIX");
         }
-        if (newest(holdings::usable).isEmpty()) {
-            throw newest(backup -> backup.level().verified() && !holdings.signedByTrusted(backup))
+        if (newest(catalog::usable).isEmpty()) {
+            throw newest(backup -> backup.level().verified() && !catalog.signedByTrusted(backup))
                     .map(this::untrusted)
                     .orElseGet(this::allDamaged);
         }
     }
 
     Backup named(String id) {
-        var backup = holdings.backups().find(id, holdings.trusted());
+        var backup = catalog.backups().find(id, catalog.trusted());
         if (!backup.level().verified()) {
             throw new OperatorException(
                     Failure.MISMATCH,
@@ -43,26 +43,26 @@ record BackupFilter(RestorableCatalog holdings) {
                     "Nothing was changed.",
                     another());
         }
-        if (!holdings.signedByTrusted(backup)) {
+        if (!catalog.signedByTrusted(backup)) {
             throw untrusted(backup);
         }
         return backup;
     }
 
     private Optional<Backup> newest(Predicate<Backup> fits) {
-        return holdings.backups().backups().stream()
+        return catalog.backups().backups().stream()
                 .filter(fits)
                 .max(Comparator.comparing(Backup::id));
     }
 
     private String another() {
-        return newest(holdings::usable)
+        return newest(catalog::usable)
                 .map(good -> "restore the newest usable backup with --to-snapshot " + good.id())
-                .orElse("quorate backup list -c " + holdings.backups().cluster());
+                .orElse("quorate backup list -c " + catalog.backups().cluster());
     }
 
     private OperatorException untrusted(Backup backup) {
-        return switch (backup.signing()) {
+        return switch (backup.signatureStatus()) {
             case SignatureStatus.Signed(var signer) ->
                     new OperatorException(
                             Failure.WRONG_KEY,
@@ -71,7 +71,7 @@ record BackupFilter(RestorableCatalog holdings) {
                                     .formatted(backup.id(), signer.fingerprint()),
                             "Nothing was changed.",
                             // Another key is already trusted, so do not suggest trusting this one.
-                            holdings.trusted().isPresent()
+                            catalog.trusted().isPresent()
                                     ? another()
                                     : "check the fingerprint with the cluster's owner, then add"
                                             + " --trust "
@@ -84,7 +84,7 @@ record BackupFilter(RestorableCatalog holdings) {
                                     .formatted(backup.id()),
                             "Nothing was changed.",
                             another());
-            case SignatureStatus.Forged(var reason) ->
+            case SignatureStatus.Invalid(var reason) ->
                     new OperatorException(
                             Failure.MISMATCH,
                             ErrorCode.SIGNATURE_WRONG,
@@ -100,10 +100,10 @@ record BackupFilter(RestorableCatalog holdings) {
                 ErrorCode.NO_USABLE_BACKUP,
                 "cluster %2$s has no usable backup: found %1$s, all corrupt or suspect"
                         .formatted(
-                                Text.count(holdings.backups().backups().size(), "backup"),
-                                holdings.backups().cluster()),
+                                Text.count(catalog.backups().backups().size(), "backup"),
+                                catalog.backups().cluster()),
                 "Nothing was changed.",
                 "quorate backup verify --all -c %s\nto restore a suspect backup anyway, use --to-snapshot ID"
-                        .formatted(holdings.backups().cluster()));
+                        .formatted(catalog.backups().cluster()));
     }
 }

@@ -11,79 +11,79 @@ import java.util.List;
 final class ChainWarnings {
     private ChainWarnings() {}
 
-    static List<String> of(RestorableCatalog holdings, RestoreChain route) {
-        var caveats = new ArrayList<String>();
-        var base = route.base();
+    static List<String> of(RestorableCatalog catalog, RestoreChain chain) {
+        var warnings = new ArrayList<String>();
+        var base = chain.base();
         if (base.level().compareTo(VerificationLevel.STRUCTURE) < 0) {
-            caveats.add(
+            warnings.add(
                     "The backup is verified only at level %s. Its structure is checked after the download."
                             .formatted(base.level().text()));
         }
-        base.manifest().suspicions().forEach(caveats::add);
-        if (route.truncates()) {
-            caveats.add(
+        base.manifest().suspicions().forEach(warnings::add);
+        if (chain.truncates()) {
+            warnings.add(
                     "No earlier backup reaches revision %d, so a later backup (revision %d) is truncated to it."
-                            .formatted(route.revision(), base.manifest().revision()));
+                            .formatted(chain.revision(), base.manifest().revision()));
         }
-        auth(route, caveats);
-        rolledBack(holdings, route, caveats);
-        incompleteCopy(holdings, route, caveats);
-        if (holdings.waiting() > 0) {
-            caveats.add(
+        auth(chain, warnings);
+        rolledBack(catalog, chain, warnings);
+        incompleteCopy(catalog, chain, warnings);
+        if (catalog.pendingSegments() > 0) {
+            warnings.add(
                     "%s not been uploaded from this machine and will not be restored. Upload with: quorate daemon run"
                             .formatted(
                                     Text.count(
-                                            holdings.waiting(),
+                                            catalog.pendingSegments(),
                                             "archive segment has",
                                             "archive segments have")));
         }
-        var alarming = holdings.log().alarming();
+        var alarming = catalog.log().problems();
         if (!alarming.isEmpty()) {
-            caveats.add(
+            warnings.add(
                     "%s unusable. For details, run: quorate backup window -c %s"
                             .formatted(
                                     Text.count(
                                             alarming.size(),
                                             "archive object is",
                                             "archive objects are"),
-                                    holdings.backups().cluster()));
+                                    catalog.backups().cluster()));
         }
-        return caveats;
+        return warnings;
     }
 
     private static void rolledBack(
-            RestorableCatalog holdings, RestoreChain route, List<String> caveats) {
-        holdings.missingBackup()
+            RestorableCatalog catalog, RestoreChain chain, List<String> warnings) {
+        catalog.missingBackup()
                 .ifPresent(id ->
-                        caveats.add(
+                        warnings.add(
                                 "Backup %s is missing from the backup store: it was deleted, or the store was rolled back."
                                         .formatted(id)));
-        holdings.missingChanges()
-                .filter(mark -> mark.lineage().equals(route.lineage()))
+        catalog.missingChanges()
+                .filter(mark -> mark.lineage().equals(chain.lineage()))
                 .ifPresent(mark ->
-                        caveats.add(
+                        warnings.add(
                                 "The archive reached revision %d, but the backup store ends at %d: segments were deleted, or the store was rolled back."
                                         .formatted(
                                                 mark.revision(),
-                                                holdings.log().reached(mark.lineage()))));
+                                                catalog.log().lastRevision(mark.lineage()))));
     }
 
     /// Warns if the backup store is an incomplete copy of the previous one.
     private static void incompleteCopy(
-            RestorableCatalog holdings, RestoreChain route, List<String> caveats) {
+            RestorableCatalog catalog, RestoreChain chain, List<String> warnings) {
         long here =
-                holdings.window().ranges().stream()
-                        .filter(range -> range.lineage().equals(route.lineage()))
+                catalog.window().ranges().stream()
+                        .filter(range -> range.lineage().equals(chain.lineage()))
                         .mapToLong(Range::last)
                         .max()
                         .orElse(0);
-        holdings.highest()
+        catalog.highest()
                 .elsewhere()
                 .filter(other ->
-                        other.archived().lineage().equals(route.lineage())
+                        other.archived().lineage().equals(chain.lineage())
                                 && other.archived().revision() > here)
                 .ifPresent(other ->
-                        caveats.add(
+                        warnings.add(
                                 "The archive reached revision %d in %s; this backup store ends at revision %d."
                                         .formatted(
                                                 other.archived().revision(), other.store(), here)));
@@ -91,26 +91,26 @@ final class ChainWarnings {
 
     /// Warns about users and roles, which come from the snapshot because a watch does not report
     /// them.
-    private static void auth(RestoreChain route, List<String> caveats) {
-        var auth = route.base().manifest().auth();
+    private static void auth(RestoreChain chain, List<String> warnings) {
+        var auth = chain.base().manifest().auth();
         if (auth.enabled()) {
-            caveats.add(
+            warnings.add(
                     "Authentication is enabled. Users and passwords are restored from the"
                             + " snapshot.");
         }
-        var last = route.segments().isEmpty() ? null : route.segments().getLast().segment().auth();
+        var last = chain.segments().isEmpty() ? null : chain.segments().getLast().segment().auth();
         if (last != null && last.revision() < 0) {
-            caveats.add(
+            warnings.add(
                     "Users, roles and the authentication setting are restored from the snapshot. It"
                             + " is unknown whether they changed later.");
         } else if (last != null && last.revision() != auth.revision()) {
-            caveats.add(
+            warnings.add(
                     "Users or roles changed between the snapshot and %s. Those changes are not restored."
                             .formatted(
                                     Text.exactTime(
-                                            route.segments().getLast().segment().notAfter())));
-        } else if (route.truncates() && auth.enabled()) {
-            caveats.add(
+                                            chain.segments().getLast().segment().notAfter())));
+        } else if (chain.truncates() && auth.enabled()) {
+            warnings.add(
                     "Users and roles may have changed between the restored revision and the"
                             + " snapshot.");
         }

@@ -8,8 +8,8 @@ import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.RecoveryWindow.Range;
-import dev.quorate.restore.plan.RestorableCatalog.Written;
-import dev.quorate.restore.plan.SnapshotHistorySearch.Life;
+import dev.quorate.restore.plan.RestorableCatalog.LineageEnd;
+import dev.quorate.restore.plan.SnapshotHistorySearch.Generation;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -24,11 +24,11 @@ import java.util.stream.Stream;
 /// Finds the last deletion of a key, searching from newest to oldest: in the archive and, where it
 /// has a gap, in the history that snapshots contain. The search stops at a range that could hide a
 /// later deletion, because continuing would restore an older value than the one deleted.
-record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySearch bases) {
+record DeleteSearch(RestorableCatalog catalog, LogSearch log, SnapshotHistorySearch bases) {
     sealed interface Answer {}
 
-    /// @param moment the time of the deletion; empty if it was found only in a snapshot
-    record Deletion(LineageId lineage, long revision, Optional<RevisionTime> moment)
+    /// @param time the time of the deletion; empty if it was found only in a snapshot
+    record Deletion(LineageId lineage, long revision, Optional<RevisionTime> time)
             implements Answer {}
 
     /// The last deletion cannot be determined.
@@ -36,7 +36,7 @@ record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySe
     /// @param why the reason, as a clause that calls the key "it"
     /// @param before the nearest restorable point before the uncertain range
     /// @param after the nearest restorable point after the uncertain range
-    record Untold(String why, Optional<NearestPoint> before, Optional<NearestPoint> after)
+    record Undetermined(String why, Optional<NearestPoint> before, Optional<NearestPoint> after)
             implements Answer {}
 
     /// @param before ignores deletions after this time
@@ -45,20 +45,20 @@ record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySe
             throws IOException, InterruptedException {
         var timeline =
                 Timeline.of(
-                        holdings.backups(),
-                        holdings.log(),
+                        catalog.backups(),
+                        catalog.log(),
                         bases.origins(),
-                        holdings.trusted().orElseThrow(),
+                        catalog.trusted().orElseThrow(),
                         Instant.now());
         var until = before.orElse(Instant.MAX);
         for (var lineage : begunBy(until)) {
             var chapter =
-                    timeline.chapters().stream()
+                    timeline.lineageHistories().stream()
                             .filter(of -> of.lineage().equals(lineage))
                             .findFirst();
             // A lineage without any writes also has no timeline entry.
             if (chapter.isEmpty()) {
-                if (holdings.usable(lineage).isEmpty()) {
+                if (catalog.usable(lineage).isEmpty()) {
                     return Optional.of(unusableLineage(lineage));
                 }
                 continue;
@@ -71,11 +71,11 @@ record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySe
         return Optional.empty();
     }
 
-    private Untold unusableLineage(LineageId lineage) {
-        return new Untold(
+    private Undetermined unusableLineage(LineageId lineage) {
+        return new Undetermined(
                 "it may have been deleted in lineage %s, whose backups are all corrupt or suspect"
                         .formatted(lineage),
-                holdings.newestRange()
+                catalog.newestRange()
                         .map(range ->
                                 new NearestPoint(
                                         range.lineage(), range.last(), Optional.of(range.until()))),
@@ -85,35 +85,35 @@ record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySe
     /// Returns the lineages that had started by the given time. Each started after the last write
     /// to its predecessor, so a gap at its start cannot hide an earlier deletion.
     private List<LineageId> begunBy(Instant time) {
-        var lineages = holdings.written();
+        var lineages = catalog.lineageEnds();
         int newest = 0;
         while (newest + 1 < lineages.size() && lineages.get(newest + 1).until().isAfter(time)) {
             newest++;
         }
-        return lineages.stream().skip(newest).map(Written::lineage).toList();
+        return lineages.stream().skip(newest).map(LineageEnd::lineage).toList();
     }
 
     /// Searches one lineage backward.
     private final class Walk {
-        private final Timeline.Chapter chapter;
+        private final Timeline.LineageHistory chapter;
         private final LineageId lineage;
         private final byte[] key;
         private final Instant until;
         private final List<Manifest> snapshots;
 
         /// Cached, because one large snapshot may cover several ranges.
-        private final Map<BackupId, List<Life>> read = new HashMap<>();
+        private final Map<BackupId, List<Generation>> read = new HashMap<>();
 
-        Walk(Timeline.Chapter chapter, byte[] key, Instant until) {
+        Walk(Timeline.LineageHistory chapter, byte[] key, Instant until) {
             this.chapter = chapter;
             this.lineage = chapter.lineage();
             this.key = key;
             this.until = until;
-            this.snapshots = holdings.usable(lineage).stream().map(Backup::manifest).toList();
+            this.snapshots = catalog.usable(lineage).stream().map(Backup::manifest).toList();
         }
 
         Optional<Answer> back() throws IOException, InterruptedException {
-            for (var stretch : chapter.stretches().reversed()) {
+            for (var stretch : chapter.ranges().reversed()) {
                 if (stretch.notBefore().isAfter(until)) {
                     continue;
                 }
@@ -133,7 +133,7 @@ record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySe
 
         private Optional<Answer> inLog(RevisionRange.Logged stretch) throws IOException {
             var newestFirst =
-                    holdings.segments(lineage).stream()
+                    catalog.segments(lineage).stream()
                             .filter(entry ->
                                     entry.last() >= stretch.first()
                                             && entry.first() <= stretch.last())
@@ -153,17 +153,17 @@ record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySe
             return Optional.empty();
         }
 
-        private List<Life> lives(Manifest snapshot) throws IOException, InterruptedException {
+        private List<Generation> lives(Manifest snapshot) throws IOException, InterruptedException {
             var known = read.get(snapshot.id());
             if (known != null) {
                 return known;
             }
-            var lives = bases.lives(snapshot, key);
+            var lives = bases.generations(snapshot, key);
             read.put(snapshot.id(), lives);
             return lives;
         }
 
-        private Optional<Answer> inHistory(RevisionRange stretch, List<Life> lives) {
+        private Optional<Answer> inHistory(RevisionRange stretch, List<Generation> lives) {
             for (var life : lives.reversed()) {
                 long revision = life.deleted().orElse(0);
                 if (revision < stretch.first() || revision > stretch.last()) {
@@ -182,17 +182,17 @@ record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySe
 
         /// Narrows the time using later changes that were archived before the next snapshot.
         private RevisionTime made(long revision, RevisionRange stretch) {
-            var made = chapter.made(revision, stretch);
+            var made = chapter.timeBounds(revision, stretch);
             var notAfter =
-                    holdings.segments(lineage).stream()
+                    catalog.segments(lineage).stream()
                             .filter(entry -> entry.last() >= revision)
                             .map(entry -> entry.segment().notAfter())
                             .reduce(made.notAfter(), BinaryOperator.minBy(Instant::compareTo));
             return new RevisionTime(revision, made.notBefore(), notAfter);
         }
 
-        private Untold untimed(RevisionTime deleted) {
-            return new Untold(
+        private Undetermined untimed(RevisionTime deleted) {
+            return new Undetermined(
                     "it was deleted at revision %d, %s"
                             .formatted(deleted.revision(), TimeExplanation.between(deleted)),
                     below(deleted.revision()),
@@ -217,7 +217,7 @@ record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySe
                 }
             }
             return Optional.of(
-                    new Untold(
+                    new Undetermined(
                             "it may have been deleted in the missing revisions %d to %d: %s"
                                     .formatted(
                                             gap.first(),
@@ -240,7 +240,7 @@ record DeleteSearch(RestorableCatalog holdings, LogSearch log, SnapshotHistorySe
         }
 
         private Stream<Range> ranges() {
-            return holdings.window().ranges().stream()
+            return catalog.window().ranges().stream()
                     .filter(range -> range.lineage().equals(lineage));
         }
 

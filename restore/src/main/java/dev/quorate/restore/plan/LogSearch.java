@@ -29,9 +29,9 @@ public record LogSearch(Reading reading) {
     record Cut(Optional<RevisionTime> last, Optional<RevisionTime> next, long possible) {}
 
     /// Returns the time of a revision; empty if it is not archived or cannot be decrypted.
-    Optional<RevisionTime> moment(LineageId lineage, long revision) throws IOException {
+    Optional<RevisionTime> revisionTime(LineageId lineage, long revision) throws IOException {
         try (var cursor = reading.after(lineage, revision - 1)) {
-            return cursor.nextRevision() ? Optional.of(moment(cursor)) : Optional.empty();
+            return cursor.nextRevision() ? Optional.of(revisionTime(cursor)) : Optional.empty();
         } catch (OperatorException failed) {
             return emptyIfEncrypted(failed);
         }
@@ -44,7 +44,7 @@ public record LogSearch(Reading reading) {
         throw refusal;
     }
 
-    private static RevisionTime moment(LogCursor cursor) throws IOException {
+    private static RevisionTime revisionTime(LogCursor cursor) throws IOException {
         while (cursor.nextEvent()) {
             // The timestamps follow the events.
         }
@@ -59,7 +59,7 @@ public record LogSearch(Reading reading) {
             var next = Optional.<RevisionTime>empty();
             long possible = 0;
             while (cursor.revision() < segment.last() && cursor.nextRevision()) {
-                var at = moment(cursor);
+                var at = revisionTime(cursor);
                 // A revision certainly committed later is excluded anyway: a clock was behind.
                 var by = at.revision() <= reached ? at.notBefore() : at.notAfter();
                 if (next.isEmpty() && !by.isAfter(time)) {

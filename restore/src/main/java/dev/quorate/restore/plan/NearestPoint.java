@@ -13,7 +13,7 @@ public record NearestPoint(LineageId lineage, long revision, Optional<Instant> a
     /// Formats the point as a command-line option.
     ///
     /// @param several whether another lineage may have the same revision number
-    String typed(boolean several) {
+    String asOption(boolean several) {
         return "--to-revision %s%d%s"
                 .formatted(
                         several ? lineage + "@" : "",

@@ -10,24 +10,24 @@ import java.util.Optional;
 
 /// The result of resolving a target: a restore point, or the reason why there is none.
 public sealed interface Resolution {
-    record Chosen(RestorePoint choice) implements Resolution {}
+    record Chosen(RestorePoint point) implements Resolution {}
 
     /// The target cannot be restored.
     ///
     /// @param failure [Failure#MISMATCH] if required objects were removed or replaced
-    /// @param holdings the catalog that was searched
+    /// @param catalog the catalog that was searched
     /// @param before the nearest earlier restorable point
     /// @param after the nearest later restorable point
     record Unreachable(
             Failure failure,
             ErrorCode code,
             String problem,
-            RestorableCatalog holdings,
+            RestorableCatalog catalog,
             Optional<NearestPoint> before,
             Optional<NearestPoint> after)
             implements Resolution {
         public OperatorException exception() {
-            int waiting = holdings.waiting();
+            int waiting = catalog.pendingSegments();
             return new OperatorException(
                     failure,
                     code,
@@ -48,12 +48,12 @@ public sealed interface Resolution {
         }
 
         private String remedy() {
-            var several = holdings.lineages().size() > 1;
+            var several = catalog.lineages().size() > 1;
             var nearest = new ArrayList<String>();
-            before.ifPresent(point -> nearest.add(point.typed(several)));
-            after.ifPresent(point -> nearest.add(point.typed(several)));
+            before.ifPresent(point -> nearest.add(point.asOption(several)));
+            after.ifPresent(point -> nearest.add(point.asOption(several)));
             return nearest.isEmpty()
-                    ? "quorate backup window -c " + holdings.backups().cluster()
+                    ? "quorate backup window -c " + catalog.backups().cluster()
                     : "restore the nearest available point with " + String.join(" or ", nearest);
         }
     }

@@ -28,35 +28,36 @@ import java.util.stream.Stream;
 /// @param log empty if no key is trusted
 /// @param trusted the trusted signing key, if any
 /// @param highest the newest backup and revision that this manager has uploaded
-/// @param waiting the number of local segments that are not uploaded yet
+/// @param pendingSegments the number of local segments that are not uploaded yet
 public record RestorableCatalog(
         Catalog backups,
         LogCatalog log,
         Optional<VerifyingKey> trusted,
         HighWatermark highest,
-        int waiting) {
+        int pendingSegments) {
     /// Creates a catalog without any local knowledge of the backup store.
     public RestorableCatalog(Catalog backups, LogCatalog log, Optional<VerifyingKey> trusted) {
         this(backups, log, trusted, HighWatermark.NONE, 0);
     }
 
     /// Returns a copy with another archive catalog.
-    public RestorableCatalog over(LogCatalog other) {
-        return new RestorableCatalog(backups, other, trusted, highest, waiting);
+    public RestorableCatalog withLog(LogCatalog other) {
+        return new RestorableCatalog(backups, other, trusted, highest, pendingSegments);
     }
 
     /// Returns a copy without the given backup.
     public RestorableCatalog without(Backup backup) {
-        return new RestorableCatalog(backups.without(backup), log, trusted, highest, waiting);
+        return new RestorableCatalog(
+                backups.without(backup), log, trusted, highest, pendingSegments);
     }
 
     /// Returns whether a backup may be selected automatically.
     public boolean usable(Backup backup) {
-        return trusted.isPresent() && backup.choosable(trusted.get());
+        return trusted.isPresent() && backup.selectable(trusted.get());
     }
 
     public boolean signedByTrusted(Backup backup) {
-        return backup.signing() instanceof SignatureStatus.Signed(var signer)
+        return backup.signatureStatus() instanceof SignatureStatus.Signed(var signer)
                 && trusted.filter(signer::equals).isPresent();
     }
 
@@ -89,41 +90,41 @@ public record RestorableCatalog(
 
     /// @param last the highest revision of the lineage
     /// @param until the time by which that revision existed
-    record Written(LineageId lineage, long last, Instant until) {}
+    record LineageEnd(LineageId lineage, long last, Instant until) {}
 
     /// Returns all lineages, most recent first, including those with only corrupt or suspect
     /// backups.
-    List<Written> written() {
+    List<LineageEnd> lineageEnds() {
         return Stream.concat(
                         backups.backups().stream()
                                 .filter(this::signedByTrusted)
                                 .map(backup ->
-                                        new Written(
+                                        new LineageEnd(
                                                 backup.lineage(),
                                                 backup.manifest().revision(),
                                                 backup.manifest().takenAt())),
                         log.segments().stream()
                                 .map(entry ->
-                                        new Written(
+                                        new LineageEnd(
                                                 entry.lineage(),
                                                 entry.last(),
                                                 entry.segment().notAfter())))
                 .collect(
                         Collectors.toMap(
-                                Written::lineage,
-                                written -> written,
+                                LineageEnd::lineage,
+                                lineageEnds -> lineageEnds,
                                 BinaryOperator.maxBy(
-                                        Comparator.comparingLong(Written::last)
-                                                .thenComparing(Written::until))))
+                                        Comparator.comparingLong(LineageEnd::last)
+                                                .thenComparing(LineageEnd::until))))
                 .values()
                 .stream()
-                .sorted(Comparator.comparing(Written::until).reversed())
+                .sorted(Comparator.comparing(LineageEnd::until).reversed())
                 .toList();
     }
 
     /// Returns whether the lineage is the most recently written one.
     boolean isCurrent(LineageId lineage) {
-        return written().stream()
+        return lineageEnds().stream()
                 .findFirst()
                 .filter(last -> last.lineage().equals(lineage))
                 .isPresent();
@@ -151,7 +152,8 @@ public record RestorableCatalog(
 
     /// Returns the last revision archived by this manager if it is missing from the backup store.
     Optional<HighWatermark.Archived> missingChanges() {
-        return highest.archived().filter(mark -> log.reached(mark.lineage()) < mark.revision());
+        return highest.archived()
+                .filter(mark -> log.lastRevision(mark.lineage()) < mark.revision());
     }
 
     /// Returns the range that ends at the latest restorable point of all lineages.
@@ -161,24 +163,24 @@ public record RestorableCatalog(
 
     /// Returns the chain to the latest restorable point, if any.
     public Optional<RestoreChain> newest() {
-        return newestRange().flatMap(range -> route(range.lineage(), range.last()));
+        return newestRange().flatMap(range -> chain(range.lineage(), range.last()));
     }
 
     /// Returns the best chain to a revision. It prefers the snapshot with the latest users and
     /// roles, which are not archived, then the highest verification level, then the nearest
     /// revision. If no earlier snapshot reaches the revision, it truncates a later one that still
     /// has the history.
-    public Optional<RestoreChain> route(LineageId lineage, long revision) {
+    public Optional<RestoreChain> chain(LineageId lineage, long revision) {
         var bases = usable(lineage);
         return bases.stream()
                 .filter(base -> base.manifest().revision() <= revision)
                 .flatMap(base -> from(base, revision).stream())
                 .max(
-                        Comparator.comparingLong((RestoreChain route) ->
-                                        route.base().manifest().auth().revision())
-                                .thenComparing(route -> rank(route.base()))
-                                .thenComparingLong(route -> route.base().manifest().revision())
-                                .thenComparing(route -> route.base().id()))
+                        Comparator.comparingLong((RestoreChain chain) ->
+                                        chain.base().manifest().auth().revision())
+                                .thenComparing(chain -> rank(chain.base()))
+                                .thenComparingLong(chain -> chain.base().manifest().revision())
+                                .thenComparing(chain -> chain.base().id()))
                 .or(() ->
                         bases.stream()
                                 .filter(base -> hasInHistory(base, revision))

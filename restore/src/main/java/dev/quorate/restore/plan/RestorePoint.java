@@ -7,28 +7,28 @@ import java.util.Optional;
 
 /// A restorable revision and the chain that leads to it.
 ///
-/// @param moment the time of the revision; empty if no segment records it
+/// @param time the time of the revision; empty if no segment records it
 /// @param lost the changes after the revision
 /// @param explanation sentences that say how the target was resolved
-/// @param caveats sentences to show as warnings
+/// @param warnings sentences to show as warnings
 public record RestorePoint(
         RestoreTarget target,
-        RestoreChain route,
-        Optional<RevisionTime> moment,
-        Lost lost,
+        RestoreChain chain,
+        Optional<RevisionTime> time,
+        DataLoss lost,
         List<String> explanation,
-        List<String> caveats) {
+        List<String> warnings) {
     public RestorePoint {
         explanation = List.copyOf(explanation);
-        caveats = List.copyOf(caveats);
+        warnings = List.copyOf(warnings);
     }
 
     public long revision() {
-        return route.revision();
+        return chain.revision();
     }
 
     public LineageId lineage() {
-        return route.lineage();
+        return chain.lineage();
     }
 
     /// The changes that a restore does not include.
@@ -38,8 +38,8 @@ public record RestorePoint(
     /// @param events the number of lost events; empty if some are not archived
     /// @param live whether a quorum of the running cluster confirmed `last`
     /// @param later the lineages written after this one, which are lost entirely
-    public record Lost(long last, Optional<Long> events, boolean live, List<LineageId> later) {
-        public Lost {
+    public record DataLoss(long last, Optional<Long> events, boolean live, List<LineageId> later) {
+        public DataLoss {
             later = List.copyOf(later);
         }
     }

@@ -9,7 +9,7 @@ import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.backup.log.LogCatalog.Unusable;
 import dev.quorate.backup.log.RecoveryWindow.Range;
 import dev.quorate.restore.plan.DeleteSearch.Deletion;
-import dev.quorate.restore.plan.DeleteSearch.Untold;
+import dev.quorate.restore.plan.DeleteSearch.Undetermined;
 import dev.quorate.restore.plan.Resolution.Chosen;
 import dev.quorate.restore.plan.Resolution.Unreachable;
 import dev.quorate.restore.plan.TimeSearch.Found;
@@ -27,7 +27,7 @@ import java.util.function.ToLongFunction;
 ///
 /// @param live the revision of the running cluster; empty if it was not queried or did not respond
 public record RestorePointResolver(
-        RestorableCatalog holdings,
+        RestorableCatalog catalog,
         LogSearch log,
         SnapshotHistorySearch bases,
         Optional<LiveRevision> live) {
@@ -41,16 +41,16 @@ public record RestorePointResolver(
     /// @throws OperatorException [Failure#TARGET_UNREACHABLE] if there are no backups,
     ///   [Failure#WRONG_KEY] if the signer is untrusted, [Failure#MISMATCH] if the backup is
     ///   corrupt
-    public Resolution choose(RestoreTarget target) throws IOException, InterruptedException {
+    public Resolution resolve(RestoreTarget target) throws IOException, InterruptedException {
         if (target instanceof RestoreTarget.Snapshot(var id)) {
-            var backup = new BackupFilter(holdings).named(id);
+            var backup = new BackupFilter(catalog).named(id);
             return chosen(
                     target,
                     new RestoreChain(backup, backup.manifest().revision(), List.of()),
                     Optional.empty(),
                     List.of());
         }
-        new BackupFilter(holdings).requireAny();
+        new BackupFilter(catalog).requireAny();
         return switch (target) {
             case RestoreTarget.Snapshot _ -> throw new IllegalStateException("handled above");
             case RestoreTarget.Latest _ -> latest(target);
@@ -61,16 +61,16 @@ public record RestorePointResolver(
     }
 
     /// Resolves the backup and revision that an interrupted restore used.
-    public RestorePoint again(RestoreTarget target, String baseId, long revision)
+    public RestorePoint resume(RestoreTarget target, String baseId, long revision)
             throws IOException, InterruptedException {
-        var base = new BackupFilter(holdings).named(baseId);
-        var route =
+        var base = new BackupFilter(catalog).named(baseId);
+        var chain =
                 revision < base.manifest().revision()
                         ? Optional.of(new RestoreChain(base, revision, List.of()))
-                        : holdings.from(base, revision);
+                        : catalog.from(base, revision);
         return chosen(
                         target,
-                        route.orElseThrow(() -> gone(baseId, revision)),
+                        chain.orElseThrow(() -> gone(baseId, revision)),
                         Optional.empty(),
                         List.of())
                 .orThrow();
@@ -78,9 +78,9 @@ public record RestorePointResolver(
 
     /// Resolves the revision that an interrupted restore selected, using the best chain available
     /// now.
-    public RestorePoint again(RestoreTarget target, LineageId lineage, long revision)
+    public RestorePoint resume(RestoreTarget target, LineageId lineage, long revision)
             throws IOException {
-        new BackupFilter(holdings).requireAny();
+        new BackupFilter(catalog).requireAny();
         return take(
                         target,
                         new Resolved(
@@ -94,14 +94,14 @@ public record RestorePointResolver(
     }
 
     /// Returns the same point with another chain.
-    public RestorePoint by(RestorePoint choice, RestoreChain route) {
+    public RestorePoint withChain(RestorePoint point, RestoreChain chain) {
         return new RestorePoint(
-                choice.target(),
-                route,
-                choice.moment(),
-                choice.lost(),
-                choice.explanation(),
-                ChainWarnings.of(holdings, route));
+                point.target(),
+                chain,
+                point.time(),
+                point.lost(),
+                point.explanation(),
+                ChainWarnings.of(catalog, chain));
     }
 
     private OperatorException gone(String baseId, long revision) {
@@ -111,14 +111,14 @@ public record RestorePointResolver(
                 "the archive no longer leads from backup %s to revision %d"
                         .formatted(baseId, revision),
                 "Nothing was changed.",
-                "quorate backup window -c " + holdings.backups().cluster());
+                "quorate backup window -c " + catalog.backups().cluster());
     }
 
     /// Refuses if newer data is missing, so that deleting objects cannot make an older point pass
     /// as the latest.
     private Resolution latest(RestoreTarget target) throws IOException {
-        var newest = holdings.newestRange().orElseThrow();
-        var later = new UnreachableRevisions(holdings, newest).what();
+        var newest = catalog.newestRange().orElseThrow();
+        var later = new UnreachableRevisions(catalog, newest).describe();
         if (later.isEmpty()) {
             return take(
                     target,
@@ -136,7 +136,7 @@ public record RestorePointResolver(
                                         .orElse(
                                                 "objects were deleted, the store was rolled back,"
                                                         + " or a snapshot is still in progress")),
-                holdings,
+                catalog,
                 Optional.of(
                         new NearestPoint(
                                 newest.lineage(), newest.last(), Optional.of(newest.until()))),
@@ -145,9 +145,9 @@ public record RestorePointResolver(
 
     private Resolution revision(RestoreTarget.Revision target) throws IOException {
         var revision = target.revision();
-        var ranges = holdings.window();
+        var ranges = catalog.window();
         var lineages =
-                holdings.lineages().stream()
+                catalog.lineages().stream()
                         .filter(lineage -> ranges.find(lineage, revision).isPresent())
                         .filter(lineage -> fits(target.lineage(), lineage))
                         .toList();
@@ -165,7 +165,7 @@ public record RestorePointResolver(
             explanation.add(
                     "Revision %d exists in %d lineages. Using the most recent, %s."
                             .formatted(revision, lineages.size(), lineages.getFirst()));
-        } else if (!lineages.getFirst().equals(holdings.lineages().getFirst())) {
+        } else if (!lineages.getFirst().equals(catalog.lineages().getFirst())) {
             explanation.add(
                     "Revision %d belongs to lineage %s, which is not the most recent."
                             .formatted(revision, lineages.getFirst()));
@@ -175,7 +175,7 @@ public record RestorePointResolver(
     }
 
     private Resolution time(RestoreTarget.Time target) throws IOException {
-        return switch (new TimeSearch(holdings, log, live).at(target.at())) {
+        return switch (new TimeSearch(catalog, log, live).at(target.at())) {
             case Found found ->
                     take(
                             target,
@@ -190,7 +190,7 @@ public record RestorePointResolver(
                             outside(before, after),
                             "cannot restore to %s: the recovery window does not cover that time"
                                     .formatted(Text.exactTime(target.at())),
-                            holdings,
+                            catalog,
                             before,
                             after);
         };
@@ -199,7 +199,7 @@ public record RestorePointResolver(
     private Resolution beforeDelete(RestoreTarget.BeforeDelete target)
             throws IOException, InterruptedException {
         var limit = target.before().map(RestoreTarget.Time::at);
-        var found = new DeleteSearch(holdings, log, bases).find(target.key(), limit);
+        var found = new DeleteSearch(catalog, log, bases).find(target.key(), limit);
         var until = limit.map(time -> " before " + Text.exactTime(time)).orElse("");
         if (found.isEmpty()) {
             return new Unreachable(
@@ -207,18 +207,18 @@ public record RestorePointResolver(
                     ErrorCode.NO_SUCH_DELETE,
                     "no deletion of key '%s'%s found in the backups"
                             .formatted(KeyText.of(target.key()), until),
-                    holdings,
+                    catalog,
                     Optional.empty(),
                     Optional.empty());
         }
         return switch (found.get()) {
-            case Untold(var why, var before, var after) ->
+            case Undetermined(var why, var before, var after) ->
                     new Unreachable(
                             Failure.TARGET_UNREACHABLE,
                             outside(before, after),
                             "cannot determine the last deletion of key '%s'%s: %s"
                                     .formatted(KeyText.of(target.key()), until, why),
-                            holdings,
+                            catalog,
                             before,
                             after);
             case Deletion deletion ->
@@ -239,11 +239,11 @@ public record RestorePointResolver(
                         .formatted(
                                 KeyText.of(target.key()),
                                 deletion.revision(),
-                                deletion.moment()
+                                deletion.time()
                                         .map(TimeExplanation::between)
                                         .map(when -> ", " + when)
                                         .orElse("")));
-        var newest = holdings.newestRange().orElseThrow();
+        var newest = catalog.newestRange().orElseThrow();
         live.filter(now -> now.revision() > newest.last())
                 .filter(_ ->
                         target.before().filter(time -> newest.until().isAfter(time.at())).isEmpty())
@@ -261,9 +261,9 @@ public record RestorePointResolver(
     }
 
     private Resolution take(RestoreTarget target, Resolved resolved) throws IOException {
-        var route = holdings.route(resolved.lineage(), resolved.revision());
-        return route.isPresent()
-                ? chosen(target, route.get(), resolved.moment(), resolved.explanation())
+        var chain = catalog.chain(resolved.lineage(), resolved.revision());
+        return chain.isPresent()
+                ? chosen(target, chain.get(), resolved.moment(), resolved.explanation())
                 : unreachable(
                         Optional.of(resolved.lineage()),
                         resolved.revision(),
@@ -275,28 +275,28 @@ public record RestorePointResolver(
 
     private Resolution chosen(
             RestoreTarget target,
-            RestoreChain route,
+            RestoreChain chain,
             Optional<RevisionTime> known,
             List<String> explanation)
             throws IOException {
         var moment =
-                known.isPresent() || route.segments().isEmpty()
+                known.isPresent() || chain.segments().isEmpty()
                         ? known
-                        : log.moment(route.lineage(), route.revision());
+                        : log.revisionTime(chain.lineage(), chain.revision());
         return new Chosen(
                 new RestorePoint(
                         target,
-                        route,
+                        chain,
                         moment,
-                        new DataLossEstimate(holdings, log, live).after(route),
+                        new DataLossEstimate(catalog, log, live).after(chain),
                         explanation,
-                        ChainWarnings.of(holdings, route)));
+                        ChainWarnings.of(catalog, chain)));
     }
 
     /// @param wanted the lineage to search; empty for any
     private Unreachable unreachable(Optional<LineageId> wanted, long revision, String what) {
         var ranges =
-                holdings.window().ranges().stream()
+                catalog.window().ranges().stream()
                         .filter(range -> fits(wanted, range.lineage()))
                         .toList();
         var before =
@@ -316,7 +316,7 @@ public record RestorePointResolver(
                                 : " is outside the recovery window")
                         + blocker.map(object -> "; %s %s".formatted(object.key(), object.reason()))
                                 .orElse(""),
-                holdings,
+                catalog,
                 before.map(range ->
                         new NearestPoint(
                                 range.lineage(), range.last(), Optional.of(range.until()))),
@@ -326,7 +326,7 @@ public record RestorePointResolver(
 
     /// Finds an unusable object where the segments between a range and the revision should be.
     private Optional<Unusable> blocker(Range before, long revision) {
-        return holdings.log().alarming().stream()
+        return catalog.log().problems().stream()
                 .filter(object ->
                         object.revisions()
                                 .filter(of ->
@@ -342,7 +342,7 @@ public record RestorePointResolver(
     }
 
     private String reason(Optional<LineageId> wanted, long revision) {
-        return holdings.window().holes().stream()
+        return catalog.window().missing().stream()
                 .filter(hole -> fits(wanted, hole.lineage()))
                 .filter(hole -> hole.first() <= revision && revision <= hole.last())
                 .findFirst()

@@ -18,19 +18,20 @@ public interface SnapshotHistorySearch {
     ///
     /// @param created the first revision at which the key is known to have existed
     /// @param deleted empty if the key still exists
-    record Life(long created, OptionalLong deleted) {
+    record Generation(long created, OptionalLong deleted) {
         /// Reads the generations of a key from a snapshot. Compaction removes older entries first,
         /// so every deletion after a remaining entry also remains.
-        public static List<Life> of(EntryCursor entries, byte[] key) throws SnapshotException {
-            var lives = new ArrayList<Life>();
+        public static List<Generation> of(EntryCursor entries, byte[] key)
+                throws SnapshotException {
+            var generations = new ArrayList<Generation>();
             long created = 0;
             while (entries.next()) {
                 if (entries.bumpMark() || !Arrays.equals(entries.key(), key)) {
                     continue;
                 }
                 if (entries.tombstone()) {
-                    lives.add(
-                            new Life(
+                    generations.add(
+                            new Generation(
                                     created == 0 ? entries.main() : created,
                                     OptionalLong.of(entries.main())));
                     created = 0;
@@ -39,9 +40,9 @@ public interface SnapshotHistorySearch {
                 }
             }
             if (created != 0) {
-                lives.add(new Life(created, OptionalLong.empty()));
+                generations.add(new Generation(created, OptionalLong.empty()));
             }
-            return lives;
+            return generations;
         }
 
         /// Returns whether the key existed throughout a range of revisions.
@@ -51,7 +52,8 @@ public interface SnapshotHistorySearch {
     }
 
     /// Returns the generations of a key that a snapshot still contains, oldest first.
-    List<Life> lives(Manifest snapshot, byte[] key) throws IOException, InterruptedException;
+    List<Generation> generations(Manifest snapshot, byte[] key)
+            throws IOException, InterruptedException;
 
     /// Returns the origins of the lineages. Without them, a restored lineage appears to have a gap
     /// at its start.

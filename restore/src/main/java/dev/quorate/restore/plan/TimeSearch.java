@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /// no recorded history has no answer.
 ///
 /// @param live the revision of the running cluster, which belongs to the most recent lineage
-record TimeSearch(RestorableCatalog holdings, LogSearch log, Optional<LiveRevision> live) {
+record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevision> live) {
     sealed interface Answer {}
 
     /// @param last the time of the revision, if the archive records it
@@ -36,8 +36,8 @@ record TimeSearch(RestorableCatalog holdings, LogSearch log, Optional<LiveRevisi
     Answer at(Instant time) throws IOException {
         var before = Optional.<NearestPoint>empty();
         var after = Optional.<NearestPoint>empty();
-        for (var lineage : holdings.lineages()) {
-            var answer = at(lineage, time, live.filter(_ -> holdings.isCurrent(lineage)));
+        for (var lineage : catalog.lineages()) {
+            var answer = at(lineage, time, live.filter(_ -> catalog.isCurrent(lineage)));
             if (!(answer instanceof Outside(var earlier, var later))) {
                 return answer;
             }
@@ -53,7 +53,7 @@ record TimeSearch(RestorableCatalog holdings, LogSearch log, Optional<LiveRevisi
     private Answer at(LineageId lineage, Instant time, Optional<LiveRevision> asked)
             throws IOException {
         long reached = reached(lineage, time);
-        for (var entry : holdings.segments(lineage)) {
+        for (var entry : catalog.segments(lineage)) {
             if (entry.segment().notAfter().isAfter(time)) {
                 var cut = log.cut(entry, time, reached);
                 if (cut.next().isPresent()) {
@@ -72,16 +72,16 @@ record TimeSearch(RestorableCatalog holdings, LogSearch log, Optional<LiveRevisi
     /// later is ignored: its clock was behind.
     private long reached(LineageId lineage, Instant time) {
         long later =
-                holdings.segments(lineage).stream()
+                catalog.segments(lineage).stream()
                         .filter(entry -> entry.segment().notBefore().isAfter(time))
                         .mapToLong(Entry::first)
                         .min()
                         .orElse(Long.MAX_VALUE);
         return LongStream.concat(
-                        holdings.segments(lineage).stream()
+                        catalog.segments(lineage).stream()
                                 .filter(entry -> !entry.segment().notAfter().isAfter(time))
                                 .mapToLong(Entry::last),
-                        holdings.usable(lineage).stream()
+                        catalog.usable(lineage).stream()
                                 .map(Backup::manifest)
                                 .filter(base -> !base.takenAt().isAfter(time))
                                 .mapToLong(base -> base.source().barrierRevision()))
@@ -149,9 +149,9 @@ record TimeSearch(RestorableCatalog holdings, LogSearch log, Optional<LiveRevisi
 
     /// Returns the points at which the cluster's revision is known: segment ends and snapshots.
     private Stream<Point> points(LineageId lineage) {
-        List<Backup> bases = holdings.usable(lineage);
+        List<Backup> bases = catalog.usable(lineage);
         return Stream.concat(
-                holdings.segments(lineage).stream()
+                catalog.segments(lineage).stream()
                         .map(entry ->
                                 new Point(
                                         entry.last(),

@@ -24,7 +24,7 @@ public sealed interface TrustedSigners {
             case Known(var key) -> Optional.of(key);
             case Fingerprint(var text) ->
                     backups.backups().stream()
-                            .map(Backup::signing)
+                            .map(Backup::signatureStatus)
                             .flatMap(signing ->
                                     signing instanceof SignatureStatus.Signed(var signer)
                                             ? Optional.of(signer).stream()

@@ -12,25 +12,25 @@ import java.util.stream.Stream;
 /// count.
 ///
 /// @param newest the latest restorable range
-record UnreachableRevisions(RestorableCatalog holdings, Range newest) {
+record UnreachableRevisions(RestorableCatalog catalog, Range newest) {
     /// Describes the newer data as a clause; empty if there is none.
-    Optional<String> what() {
+    Optional<String> describe() {
         return missingChanges().or(this::disconnectedChanges).or(this::missingBackup);
     }
 
     private Optional<String> missingChanges() {
-        return holdings.missingChanges()
+        return catalog.missingChanges()
                 .filter(mark ->
                         mark.lineage().equals(newest.lineage())
                                 ? mark.revision() > newest.last()
-                                : !holdings.lineages().contains(mark.lineage()))
+                                : !catalog.lineages().contains(mark.lineage()))
                 .map(mark ->
                         "this manager archived revision %d of lineage %s"
                                 .formatted(mark.revision(), mark.lineage()));
     }
 
     private Optional<String> disconnectedChanges() {
-        long reached = holdings.log().reached(newest.lineage());
+        long reached = catalog.log().lastRevision(newest.lineage());
         var followsSkippedBackup =
                 ours().filter(Backup::complete)
                         .anyMatch(backup ->
@@ -43,7 +43,7 @@ record UnreachableRevisions(RestorableCatalog holdings, Range newest) {
 
     private Optional<String> missingBackup() {
         return Stream.concat(
-                        holdings.missingBackup().stream(),
+                        catalog.missingBackup().stream(),
                         ours().filter(backup -> !backup.complete()).map(Backup::id))
                 .filter(this::later)
                 .findFirst()
@@ -57,6 +57,6 @@ record UnreachableRevisions(RestorableCatalog holdings, Range newest) {
     }
 
     private Stream<Backup> ours() {
-        return holdings.backups().backups().stream().filter(holdings::signedByTrusted);
+        return catalog.backups().backups().stream().filter(catalog::signedByTrusted);
     }
 }

@@ -61,7 +61,7 @@ public record ArchivedLeases(Map<Long, Long> seconds, Set<Long> alive) implement
     }
 
     @Override
-    public LongStream living() {
+    public LongStream liveLeases() {
         return alive.stream().mapToLong(Long::longValue);
     }
 }

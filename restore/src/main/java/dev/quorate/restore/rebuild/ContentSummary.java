@@ -13,28 +13,26 @@ import java.util.TreeSet;
 /// @param keys the number of keys at the revision
 /// @param encryptionKeys the keys that Kubernetes needs to decrypt its values
 /// @param leases the number of leases with attached keys
-/// @param leasesMade those leases that are missing from the snapshot and are re-created
-/// @param leasesAssumed those re-created leases whose TTL is unknown
+/// @param leasesRecreated those leases that are missing from the snapshot and are re-created
+/// @param leasesWithDefaultTtl those re-created leases whose TTL is unknown
 /// @param alarms the number of alarms that are dropped
 public record ContentSummary(
         long keys,
         List<KubernetesEncryptionKey> encryptionKeys,
         long leases,
-        long leasesMade,
-        long leasesAssumed,
+        long leasesRecreated,
+        long leasesWithDefaultTtl,
         long alarms) {
     public ContentSummary {
         encryptionKeys = List.copyOf(encryptionKeys);
     }
 
     /// Reads every key to build the summary.
-    public static ContentSummary of(StagedInputs materials)
-            throws IOException, InterruptedException {
+    public static ContentSummary of(StagedInputs inputs) throws IOException, InterruptedException {
         var encryptionKeys = new TreeSet<KubernetesEncryptionKey>();
         Set<Long> leases = new HashSet<>();
         long[] keys = {0};
-        materials
-                .rebuild()
+        inputs.rebuild()
                 .forEachLive(entry -> {
                     keys[0]++;
                     KubernetesEncryptionKey.of(entry.value()).ifPresent(encryptionKeys::add);
@@ -43,9 +41,9 @@ public record ContentSummary(
                     }
                 });
         var made = new HashSet<>(leases);
-        materials.base().forEachLease(lease -> made.remove(lease.id()));
-        var ttls = materials.leases();
-        List<Alarm> alarms = materials.base().state().alarms();
+        inputs.base().forEachLease(lease -> made.remove(lease.id()));
+        var ttls = inputs.leases();
+        List<Alarm> alarms = inputs.base().state().alarms();
         return new ContentSummary(
                 keys[0],
                 List.copyOf(encryptionKeys),

@@ -14,17 +14,16 @@ import java.util.Optional;
 
 /// Compares the rebuilt keyspace with the HashKV samples taken from the source cluster.
 ///
-/// @param agreed the newest matching sample
-/// @param contradiction the newest mismatch, unless a sample at the same or a later revision
-///   matches
-record HashKvComparison(Optional<HashKvSample> agreed, Optional<Contradiction> contradiction) {
+/// @param match the newest matching sample
+/// @param mismatch the newest mismatch, unless a sample at the same or a later revision matches
+record HashKvComparison(Optional<HashKvSample> match, Optional<Mismatch> mismatch) {
     /// Computes HashKV from the snapshot and the changes.
     @FunctionalInterface
     interface Content {
         HashKv hashKv(long revision, long compactRevision) throws IOException, InterruptedException;
     }
 
-    record Contradiction(HashKvSample mark, HashKv.Hash computed) {}
+    record Mismatch(HashKvSample sample, HashKv.Hash computed) {}
 
     /// Compares the samples, newest first. One match per revision is enough, because a corrupt
     /// member disagrees with all others. A match says nothing about later revisions.
@@ -32,30 +31,30 @@ record HashKvComparison(Optional<HashKvSample> agreed, Optional<Contradiction> c
     /// @param answers the samples by revision
     static HashKvComparison of(NavigableMap<Long, List<HashKvSample>> answers, Content content)
             throws IOException, InterruptedException {
-        var contradiction = Optional.<Contradiction>empty();
+        var mismatch = Optional.<Mismatch>empty();
         for (var asked : answers.descendingMap().values()) {
-            for (var mark : asked) {
+            for (var sample : asked) {
                 // A sample is not comparable if its compaction revision does not fit the snapshot.
-                if (content.hashKv(mark.revision(), mark.compactRevision())
+                if (content.hashKv(sample.revision(), sample.compactRevision())
                         instanceof HashKv.Hash computed) {
-                    if (computed.agreesWith(mark.hash())) {
+                    if (computed.matches(sample.hash())) {
                         return new HashKvComparison(
-                                Optional.of(mark),
-                                contradiction.filter(
-                                        other -> other.mark().revision() > mark.revision()));
+                                Optional.of(sample),
+                                mismatch.filter(
+                                        other -> other.sample().revision() > sample.revision()));
                     }
-                    if (contradiction.isEmpty()) {
-                        contradiction = Optional.of(new Contradiction(mark, computed));
+                    if (mismatch.isEmpty()) {
+                        mismatch = Optional.of(new Mismatch(sample, computed));
                     }
                 }
             }
         }
-        return new HashKvComparison(Optional.empty(), contradiction);
+        return new HashKvComparison(Optional.empty(), mismatch);
     }
 
     /// Returns the error for a mismatch, if there is one.
     Optional<OperatorException> refusal(Manifest base) {
-        return contradiction.map(other ->
+        return mismatch.map(other ->
                 new OperatorException(
                         Failure.MISMATCH,
                         ErrorCode.ARCHIVE_CONTRADICTS_CLUSTER,
@@ -63,11 +62,11 @@ record HashKvComparison(Optional<HashKvSample> agreed, Optional<Contradiction> c
                                 .formatted(
                                         base.id(),
                                         Integer.toUnsignedLong(other.computed().value()),
-                                        other.mark().revision(),
-                                        other.mark().member(),
-                                        Integer.toUnsignedLong(other.mark().hash())),
+                                        other.sample().revision(),
+                                        other.sample().member(),
+                                        Integer.toUnsignedLong(other.sample().hash())),
                         "No data was restored.",
-                        agreed.map(same ->
+                        match.map(same ->
                                         "restore the last verified revision with --to-revision %s@%d"
                                                 .formatted(base.lineage(), same.revision()))
                                 .orElse(

@@ -15,40 +15,38 @@ import java.util.Optional;
 
 /// A rebuilt snapshot file that etcd's restore tool accepts.
 ///
-/// @param route the chain that was actually used
+/// @param chain the chain that was actually used
 /// @param leases the leases found in the archive
-/// @param mark the source cluster's HashKV sample that matched; empty if none is comparable
+/// @param sample the source cluster's HashKV sample that matched; empty if none is comparable
 public record RebuiltSnapshot(
-        RestoreChain route,
+        RestoreChain chain,
         ArchivedLeases leases,
         RebuildResult rebuilt,
-        ContentSummary insight,
-        Optional<HashKvSample> mark) {
+        ContentSummary contents,
+        Optional<HashKvSample> sample) {
     /// Verifies the inputs against the source cluster's HashKV samples, then writes the file and
     /// reads it back.
     ///
     /// @param target a file that does not exist, in a directory that does
     /// @throws OperatorException [Failure#MISMATCH] if verification fails
-    public static RebuiltSnapshot write(StagedInputs materials, RebuildOptions shape, Path target)
+    public static RebuiltSnapshot write(StagedInputs inputs, RebuildOptions options, Path target)
             throws IOException, InterruptedException {
         try {
-            var mark = compare(materials);
-            var insight = ContentSummary.of(materials);
-            var rebuilt = shape.applyTo(materials.rebuild()).writeTo(target);
-            return new RebuiltSnapshot(
-                    materials.route(), materials.leases(), rebuilt, insight, mark);
+            var sample = compare(inputs);
+            var contents = ContentSummary.of(inputs);
+            var rebuilt = options.applyTo(inputs.rebuild()).writeTo(target);
+            return new RebuiltSnapshot(inputs.chain(), inputs.leases(), rebuilt, contents, sample);
         } catch (RebuildException | SnapshotException impossible) {
             throw new OperatorException(
                     Failure.MISMATCH,
                     ErrorCode.REBUILD_IMPOSSIBLE,
                     "cannot rebuild revision %d from backup %s: %s"
                             .formatted(
-                                    materials.route().revision(),
-                                    materials.route().base().id(),
+                                    inputs.chain().revision(),
+                                    inputs.chain().base().id(),
                                     impossible.getMessage()),
                     "No data was restored.",
-                    "quorate backup verify --all -c "
-                            + materials.route().base().manifest().cluster(),
+                    "quorate backup verify --all -c " + inputs.chain().base().manifest().cluster(),
                     impossible);
         }
     }
@@ -57,13 +55,13 @@ public record RebuiltSnapshot(
     ///
     /// @return the newest matching sample; empty if none is comparable
     /// @throws OperatorException [Failure#MISMATCH] on a mismatch
-    public static Optional<HashKvSample> compare(StagedInputs materials)
+    public static Optional<HashKvSample> compare(StagedInputs inputs)
             throws IOException, InterruptedException {
-        var comparison = HashKvComparison.of(materials.marks(), materials.rebuild()::hashKv);
-        var refusal = comparison.refusal(materials.route().base().manifest());
+        var comparison = HashKvComparison.of(inputs.samples(), inputs.rebuild()::hashKv);
+        var refusal = comparison.refusal(inputs.chain().base().manifest());
         if (refusal.isPresent()) {
             throw refusal.get();
         }
-        return comparison.agreed();
+        return comparison.match();
     }
 }

@@ -17,48 +17,48 @@ import java.util.Set;
 
 /// The repository and archive from which a restore fetches its inputs.
 ///
-/// @param catalogue the archive catalog from which the chain was selected
-/// @param others the catalog to search for another chain if an object is corrupt; empty to allow no
-///   fallback
-/// @param damaged the segments found to be corrupt
+/// @param catalog the archive catalog from which the chain was selected
+/// @param fallbacks the catalog to search for another chain if an object is corrupt; empty to allow
+///   no fallback
+/// @param corrupt the segments found to be corrupt
 /// @param leases the leases that an interrupted restore used, because segments merged since then
 ///   also contain later ones; empty to read them from the segments
 public record RestoreSource(
         BackupRepository backups,
         ChangeLog log,
-        LogCatalog catalogue,
-        Optional<RestorableCatalog> others,
-        Set<ObjectKey> damaged,
+        LogCatalog catalog,
+        Optional<RestorableCatalog> fallbacks,
+        Set<ObjectKey> corrupt,
         Optional<ArchivedLeases> leases) {
     public RestoreSource(
             BackupRepository backups,
             ChangeLog log,
-            LogCatalog catalogue,
-            Optional<RestorableCatalog> others) {
-        this(backups, log, catalogue, others, Set.of(), Optional.empty());
+            LogCatalog catalog,
+            Optional<RestorableCatalog> fallbacks) {
+        this(backups, log, catalog, fallbacks, Set.of(), Optional.empty());
     }
 
-    public RestoreSource(BackupRepository backups, ChangeLog log, LogCatalog catalogue) {
-        this(backups, log, catalogue, Optional.empty());
+    public RestoreSource(BackupRepository backups, ChangeLog log, LogCatalog catalog) {
+        this(backups, log, catalog, Optional.empty());
     }
 
     /// Returns a copy that allows no fallback to another chain.
-    public RestoreSource withoutOthers() {
-        return new RestoreSource(backups, log, catalogue, Optional.empty(), damaged, leases);
+    public RestoreSource withoutFallback() {
+        return new RestoreSource(backups, log, catalog, Optional.empty(), corrupt, leases);
     }
 
     /// Returns a copy for resuming after a member already has its data.
     ///
     /// @param found the leases in that data
-    public RestoreSource goneOnWith(Optional<ArchivedLeases> found) {
-        return new RestoreSource(backups, log, catalogue, Optional.empty(), damaged, found);
+    public RestoreSource resuming(Optional<ArchivedLeases> found) {
+        return new RestoreSource(backups, log, catalog, Optional.empty(), corrupt, found);
     }
 
     /// Returns a copy without the given segments. Lists the archive again, because missing segments
     /// may have been merged.
     RestoreSource without(List<Unusable> more) throws IOException {
-        var now = log.catalogue();
-        var keys = new HashSet<>(damaged);
+        var now = log.catalog();
+        var keys = new HashSet<>(corrupt);
         more.forEach(unusable -> keys.add(unusable.key()));
         return new RestoreSource(
                 backups,
@@ -67,7 +67,7 @@ public record RestoreSource(
                         now.segments().stream()
                                 .filter(entry -> keys.contains(entry.key()))
                                 .toList()),
-                others,
+                fallbacks,
                 Set.copyOf(keys),
                 leases);
     }
@@ -75,11 +75,12 @@ public record RestoreSource(
     /// Returns a copy without the given backup.
     RestoreSource without(Backup base) {
         return new RestoreSource(
-                backups, log, catalogue, others.map(all -> all.without(base)), damaged, leases);
+                backups, log, catalog, fallbacks.map(all -> all.without(base)), corrupt, leases);
     }
 
     /// Returns the best remaining chain to the same revision.
-    Optional<RestoreChain> insteadOf(RestoreChain route) {
-        return others.flatMap(all -> all.over(catalogue).route(route.lineage(), route.revision()));
+    Optional<RestoreChain> fallbackFor(RestoreChain chain) {
+        return fallbacks.flatMap(
+                all -> all.withLog(catalog).chain(chain.lineage(), chain.revision()));
     }
 }

@@ -25,7 +25,7 @@ public sealed interface RevisionBump {
     }
 
     /// Returns no bump, at the user's request.
-    static RevisionBump leftOut() {
+    static RevisionBump disabled() {
         return new None("(--no-bump). Resumed watches can miss changes, so restart every client");
     }
 

@@ -19,58 +19,58 @@ import java.util.Optional;
 
 /// The archived changes of one restore, downloaded to this machine.
 ///
-/// @param route the chain that was used; differs from the plan if a segment was corrupt
+/// @param chain the chain that was used; differs from the plan if a segment was corrupt
 /// @param spool empty if the snapshot alone is enough; the caller closes it
-/// @param marks the HashKV samples in the segments
+/// @param samples the HashKV samples in the segments
 record StagedChanges(
-        RestoreChain route,
+        RestoreChain chain,
         Optional<EventSpool> spool,
         ArchivedLeases leases,
-        List<HashKvSample> marks) {
+        List<HashKvSample> samples) {
     /// @param file created if there are changes; the caller deletes it
     /// @throws OperatorException [Failure#MISMATCH] if no chain leads to the revision
     static StagedChanges fetch(
-            RestoreSource archive,
-            RestoreChain route,
+            RestoreSource source,
+            RestoreChain chain,
             Path file,
             ScratchDirectory scratch,
             TransferListener listener)
             throws IOException {
-        if (route.segments().isEmpty()) {
-            return new StagedChanges(route, Optional.empty(), ArchivedLeases.NONE, List.of());
+        if (chain.segments().isEmpty()) {
+            return new StagedChanges(chain, Optional.empty(), ArchivedLeases.NONE, List.of());
         }
-        archive.log().requireOpenable(route.segments());
-        listener.begun(
-                "fetching %s".formatted(Text.count(route.segments().size(), "segment")),
-                route.segmentBytes());
-        var from = route.base().manifest().revision();
+        source.log().requireDecryptable(chain.segments());
+        listener.started(
+                "fetching %s".formatted(Text.count(chain.segments().size(), "segment")),
+                chain.segmentBytes());
+        var from = chain.base().manifest().revision();
         RestoreSource left;
         OperatorException refusal;
-        try (var cursor = archive.log().read(archive.catalogue(), route.lineage(), from, scratch)) {
+        try (var cursor = source.log().read(source.catalog(), chain.lineage(), from, scratch)) {
             try {
-                var spool = EventSpool.fill(file, cursor, route.lineage(), route.revision());
-                listener.moved(route.segmentBytes());
+                var spool = EventSpool.fill(file, cursor, chain.lineage(), chain.revision());
+                listener.transferred(chain.segmentBytes());
                 return new StagedChanges(
-                        route,
+                        chain,
                         Optional.of(spool),
-                        archive.leases()
+                        source.leases()
                                 .orElseGet(() ->
                                         ArchivedLeases.of(
                                                 cursor.leases(),
-                                                route.base().manifest().takenAt(),
+                                                chain.base().manifest().takenAt(),
                                                 spool.received())),
-                        marks(route, cursor));
+                        samples(chain, cursor));
             } catch (OperatorException ends) {
                 if (cursor.unusable().isEmpty()) {
                     throw ends;
                 }
-                left = archive.without(cursor.unusable());
+                left = source.without(cursor.unusable());
                 refusal = ends;
             }
         }
-        var other = left.insteadOf(route).orElseThrow(() -> refusal);
+        var other = left.fallbackFor(chain).orElseThrow(() -> refusal);
         Files.deleteIfExists(file);
-        scratch.require(other.rawBytes());
+        scratch.requireSpace(other.rawBytes());
         listener.note(
                 "warning: %s; falling back to backup %s"
                         .formatted(refusal.problem(), other.base().id()));
@@ -83,12 +83,12 @@ record StagedChanges(
 
     /// Reads the samples from the segment footers, or from the cursor if the segments are
     /// encrypted.
-    private static List<HashKvSample> marks(RestoreChain route, LogCursor cursor) {
-        return route.segments().stream().anyMatch(entry -> entry.segment().seal().isPresent())
-                ? cursor.marks()
-                : route.segments().stream()
+    private static List<HashKvSample> samples(RestoreChain chain, LogCursor cursor) {
+        return chain.segments().stream().anyMatch(entry -> entry.segment().encryption().isPresent())
+                ? cursor.samples()
+                : chain.segments().stream()
                         .map(Entry::segment)
-                        .flatMap(segment -> segment.marks().stream())
+                        .flatMap(segment -> segment.samples().stream())
                         .toList();
     }
 }

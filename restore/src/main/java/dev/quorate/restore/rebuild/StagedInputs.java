@@ -37,41 +37,41 @@ public final class StagedInputs implements AutoCloseable {
     /// @param scratch must have room for the uncompressed inputs
     /// @throws dev.quorate.OperatorException if the downloaded data is corrupt
     public static StagedInputs fetch(
-            RestoreSource archive,
-            RestoreChain route,
+            RestoreSource source,
+            RestoreChain chain,
             ScratchDirectory scratch,
             TransferListener listener)
             throws IOException, InterruptedException {
-        var materials = new StagedInputs(scratch.file(), scratch.file());
+        var inputs = new StagedInputs(scratch.newFile(), scratch.newFile());
         try {
-            materials.download(archive, route, scratch, listener);
-            return materials;
+            inputs.download(source, chain, scratch, listener);
+            return inputs;
         } catch (Throwable failed) {
-            materials.close();
+            inputs.close();
             throw failed;
         }
     }
 
     /// Fetches the changes first, because they determine which snapshot is needed.
     private void download(
-            RestoreSource archive,
-            RestoreChain route,
+            RestoreSource source,
+            RestoreChain chain,
             ScratchDirectory scratch,
             TransferListener listener)
             throws IOException, InterruptedException {
-        changes = StagedChanges.fetch(archive, route, eventFile, scratch, listener);
+        changes = StagedChanges.fetch(source, chain, eventFile, scratch, listener);
         try {
-            archive.backups().fetch(route().base().manifest(), baseFile, listener);
+            source.backups().fetch(chain().base().manifest(), baseFile, listener);
         } catch (OperatorException damaged) {
-            var left = archive.without(route().base());
-            var other = left.insteadOf(route());
+            var left = source.without(chain().base());
+            var other = left.fallbackFor(chain());
             if (damaged.failure() != Failure.MISMATCH || other.isEmpty()) {
                 throw damaged;
             }
             changes().spool().ifPresent(EventSpool::close);
             changes = null;
             Files.deleteIfExists(eventFile);
-            scratch.require(other.get().rawBytes());
+            scratch.requireSpace(other.get().rawBytes());
             listener.note(
                     "warning: %s; falling back to backup %s"
                             .formatted(damaged.problem(), other.get().base().id()));
@@ -89,8 +89,8 @@ public final class StagedInputs implements AutoCloseable {
     }
 
     /// Returns the chain that was used, which differs from the plan if an object was corrupt.
-    public RestoreChain route() {
-        return changes().route();
+    public RestoreChain chain() {
+        return changes().chain();
     }
 
     public SnapshotFile base() {
@@ -109,15 +109,15 @@ public final class StagedInputs implements AutoCloseable {
     public Rebuild rebuild() {
         return Rebuild.from(base())
                 .events(changes().events())
-                .upTo(route().revision())
+                .upTo(chain().revision())
                 .leases(leases(), LEASE_SECONDS_ASSUMED)
                 .withoutAlarms();
     }
 
     /// Returns the HashKV samples up to the target, by revision.
-    NavigableMap<Long, List<HashKvSample>> marks() {
-        return changes().marks().stream()
-                .filter(mark -> mark.revision() <= route().revision())
+    NavigableMap<Long, List<HashKvSample>> samples() {
+        return changes().samples().stream()
+                .filter(mark -> mark.revision() <= chain().revision())
                 .collect(
                         Collectors.groupingBy(
                                 HashKvSample::revision, TreeMap::new, Collectors.toList()));

@@ -4,7 +4,7 @@ import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
-import dev.quorate.manager.etcd.grpc.KeyValueClient.Held;
+import dev.quorate.manager.etcd.grpc.KeyValueClient.Entry;
 import dev.quorate.restore.keys.BackupKey;
 import dev.quorate.restore.keys.BackupKeys;
 
@@ -25,37 +25,37 @@ public final class KeyVerifier {
     private static final int NAMED_MAX = 5;
     private static final int HASH_LONGS = 4;
 
-    private final BackupKeys kept;
+    private final BackupKeys backupKeys;
     private final Served served;
     private final long revision;
 
     /// The operations of [KeyValueClient] that are used on the restored cluster.
     interface Served {
-        Optional<Held> find(byte[] key) throws EtcdException, InterruptedException;
+        Optional<Entry> find(byte[] key) throws EtcdException, InterruptedException;
 
-        void forEach(long revision, Consumer<Held> consumer)
+        void forEach(long revision, Consumer<Entry> consumer)
                 throws EtcdException, InterruptedException;
     }
 
     /// @param revision the revision at which the cluster serves the restored data
-    KeyVerifier(BackupKeys kept, Served served, long revision) {
-        this.kept = kept;
+    KeyVerifier(BackupKeys backupKeys, Served served, long revision) {
+        this.backupKeys = backupKeys;
         this.served = served;
         this.revision = revision;
     }
 
-    public KeyVerifier(BackupKeys kept, KeyValueClient served, long revision) {
+    public KeyVerifier(BackupKeys backupKeys, KeyValueClient served, long revision) {
         this(
-                kept,
+                backupKeys,
                 new Served() {
                     @Override
-                    public Optional<Held> find(byte[] key)
+                    public Optional<Entry> find(byte[] key)
                             throws EtcdException, InterruptedException {
                         return served.find(key);
                     }
 
                     @Override
-                    public void forEach(long at, Consumer<Held> consumer)
+                    public void forEach(long at, Consumer<Entry> consumer)
                             throws EtcdException, InterruptedException {
                         served.forEach(at, consumer);
                     }
@@ -72,7 +72,7 @@ public final class KeyVerifier {
 
     public Comparison compare() throws IOException, InterruptedException, EtcdException {
         var wanted = new Sum();
-        kept.forEach(wanted::add);
+        backupKeys.forEach(wanted::add);
         var found = new Sum();
         served.forEach(revision, held -> found.add(of(held)));
         return found.sameAs(wanted)
@@ -85,7 +85,7 @@ public final class KeyVerifier {
                         differing());
     }
 
-    private static BackupKey of(Held held) {
+    private static BackupKey of(Entry held) {
         return new BackupKey(
                 held.key(),
                 held.value(),
@@ -97,7 +97,7 @@ public final class KeyVerifier {
 
     private String differing() throws IOException, InterruptedException {
         var names = new ArrayList<String>();
-        kept.forEach(key -> {
+        backupKeys.forEach(key -> {
             if (names.size() < NAMED_MAX && !served(key)) {
                 names.add(KeyText.of(key.key()));
             }

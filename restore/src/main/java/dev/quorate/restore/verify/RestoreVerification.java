@@ -8,8 +8,8 @@ package dev.quorate.restore.verify;
 /// @param hashKv equal on all members at that revision
 /// @param keys the number of keys at that revision
 /// @param clusterId equal on all members and different from the source's
-/// @param asFile whether the members were compared with the snapshot file; after a compaction they
-///   can be compared only with each other
+/// @param matchesSnapshot whether the members were compared with the snapshot file; after a
+///   compaction they can be compared only with each other
 public record RestoreVerification(
         long revision,
         long compactRevision,
@@ -17,4 +17,4 @@ public record RestoreVerification(
         long keys,
         long clusterId,
         int voters,
-        boolean asFile) {}
+        boolean matchesSnapshot) {}

@@ -52,7 +52,7 @@ public record RestoreVerifier(
     }
 
     /// @throws OperatorException [Failure#MISMATCH] if anything differs
-    public RestoreVerification prove(Cluster cluster) throws IOException, InterruptedException {
+    public RestoreVerification verify(Cluster cluster) throws IOException, InterruptedException {
         var view = cluster.observe(Duration.ofSeconds(5));
         var clusterId =
                 view.membership()
@@ -148,7 +148,7 @@ public record RestoreVerifier(
     }
 
     private static Endpoint endpoint(MemberView member) {
-        return Observer.endpoint(member.host().orElseThrow().host());
+        return Observer.endpoint(member.host().orElseThrow().spec());
     }
 
     private RestoreVerification verifyAfterCompaction(

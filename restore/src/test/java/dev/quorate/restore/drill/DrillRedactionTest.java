@@ -21,10 +21,10 @@ class DrillRedactionTest {
     private final TransferListener listener =
             new TransferListener() {
                 @Override
-                public void begun(String what, long bytes) {}
+                public void started(String what, long bytes) {}
 
                 @Override
-                public void moved(long bytes) {}
+                public void transferred(long bytes) {}
 
                 @Override
                 public void note(String line) {

@@ -20,7 +20,7 @@ import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
-import dev.quorate.restore.plan.Shelf;
+import dev.quorate.restore.plan.TestRepository;
 import dev.quorate.restore.rebuild.RebuildOptions;
 import dev.quorate.restore.rebuild.RestoreSource;
 import dev.quorate.restore.rebuild.RevisionBump;
@@ -46,12 +46,12 @@ class DrillRunnerTest {
     private static final int MEMBERS = 3;
 
     @TempDir private Path root;
-    private Shelf shelf;
+    private TestRepository shelf;
     private final List<OperatorException> damage = new ArrayList<>();
 
     @BeforeEach
     void fill() throws IOException {
-        shelf = new Shelf(root);
+        shelf = new TestRepository(root);
     }
 
     @AfterEach
@@ -65,15 +65,15 @@ class DrillRunnerTest {
                         new RestoreTarget.Latest(),
                         new RestoreChain(base, 50, List.of()),
                         Optional.empty(),
-                        new RestorePoint.Lost(50, Optional.of(0L), false, List.of()),
+                        new RestorePoint.DataLoss(50, Optional.of(0L), false, List.of()),
                         List.of(),
                         List.of());
         return new RestorePlan(
-                choice, new RebuildOptions(RevisionBump.leftOut(), false, EtcdVersion.DEFAULT));
+                choice, new RebuildOptions(RevisionBump.disabled(), false, EtcdVersion.DEFAULT));
     }
 
     private RestoreSource archive() throws IOException {
-        return new RestoreSource(shelf.backups(), shelf.log(), shelf.log().catalogue());
+        return new RestoreSource(shelf.backups(), shelf.log(), shelf.log().catalog());
     }
 
     private DrillRecord runDrill(RestorePlan plan) throws IOException, InterruptedException {
@@ -82,7 +82,7 @@ class DrillRunnerTest {
             digests.put(binary, new Sha256("0".repeat(64)));
         }
         var setting =
-                new DrillRunner.Setting(
+                new DrillRunner.Settings(
                         MEMBERS,
                         new EtcdBinaries(
                                 EtcdVersion.DEFAULT, root, ReleaseOrigin.CONFIGURED, "", digests),
@@ -100,7 +100,7 @@ class DrillRunnerTest {
     @Test
     void requiresSpaceForInputsSnapshotAndEveryMember() throws IOException {
         var plan = plan(shelf.tooLarge(50));
-        long fetched = plan.choice().route().rawBytes();
+        long fetched = plan.point().chain().rawBytes();
         long rebuilt = new SnapshotRebuilder(archive(), plan, CLOCK).bytesMax();
 
         assertThatExceptionOfType(OperatorException.class)

@@ -6,7 +6,7 @@ import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.backup.snapshot.rebuild.Rebuild;
-import dev.quorate.manager.etcd.grpc.KeyValueClient.Held;
+import dev.quorate.manager.etcd.grpc.KeyValueClient.Entry;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,13 +25,13 @@ import java.util.concurrent.ConcurrentHashMap;
 class KeyRestorerTest {
     @TempDir private Path root;
 
-    private record FakeCluster(Map<ByteBuffer, Held> keys) implements KeyRestorer.Live {
+    private record FakeCluster(Map<ByteBuffer, Entry> keys) implements KeyRestorer.TargetCluster {
         void put(byte[] key, byte[] value) {
-            keys.put(ByteBuffer.wrap(key), new Held(key, value, 7, 7, 1, 0));
+            keys.put(ByteBuffer.wrap(key), new Entry(key, value, 7, 7, 1, 0));
         }
 
         @Override
-        public Optional<Held> find(byte[] key) {
+        public Optional<Entry> find(byte[] key) {
             return Optional.ofNullable(keys.get(ByteBuffer.wrap(key)));
         }
 
@@ -58,7 +58,7 @@ class KeyRestorerTest {
             var back = new KeyRestorer(kept, living);
 
             living.keys().remove(missing);
-            var survey = back.survey();
+            var survey = back.diff();
             living.keys().remove(released);
             var outcome = back.write(survey, OnConflict.FAIL);
 

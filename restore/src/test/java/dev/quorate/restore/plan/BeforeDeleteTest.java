@@ -8,7 +8,7 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.restore.plan.Resolution.Unreachable;
-import dev.quorate.restore.plan.SnapshotHistorySearch.Life;
+import dev.quorate.restore.plan.SnapshotHistorySearch.Generation;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,11 +27,11 @@ class BeforeDeleteTest {
     private static final LineageId OTHER = new LineageId("00000000000000c1-bb");
 
     @TempDir private Path root;
-    private Shelf shelf;
+    private TestRepository shelf;
 
     @BeforeEach
     void open() throws Exception {
-        shelf = new Shelf(root);
+        shelf = new TestRepository(root);
     }
 
     @AfterEach
@@ -40,11 +40,11 @@ class BeforeDeleteTest {
     }
 
     private RestorePoint chosen(RestoreTarget target) throws Exception {
-        return shelf.chooser(Optional.empty()).choose(target).orThrow();
+        return shelf.resolver(Optional.empty()).resolve(target).orThrow();
     }
 
     private Unreachable unreachable(RestoreTarget target) throws Exception {
-        return (Unreachable) shelf.chooser(Optional.empty()).choose(target);
+        return (Unreachable) shelf.resolver(Optional.empty()).resolve(target);
     }
 
     @Test
@@ -59,7 +59,7 @@ class BeforeDeleteTest {
         assertThat(choice.revision()).isEqualTo(32);
         assertThat(choice.explanation().getFirst())
                 .contains("'config' was deleted at revision 33", "2026-01-01T12:05:30Z");
-        var earlier = chosen(beforeDelete(Optional.of(Shelf.received(32))));
+        var earlier = chosen(beforeDelete(Optional.of(TestRepository.received(32))));
         assertThat(earlier.revision()).isEqualTo(14);
     }
 
@@ -70,13 +70,13 @@ class BeforeDeleteTest {
         var asked = new StringBuilder();
 
         var choice =
-                shelf.chooser(
+                shelf.resolver(
                                 Optional.empty(),
                                 (snapshot, _) -> {
                                     asked.append(snapshot.revision()).append(' ');
-                                    return List.of(new Life(3, OptionalLong.of(8)));
+                                    return List.of(new Generation(3, OptionalLong.of(8)));
                                 })
-                        .choose(beforeDelete(Optional.empty()))
+                        .resolve(beforeDelete(Optional.empty()))
                         .orThrow();
 
         assertThat(choice.revision()).isEqualTo(7);
@@ -89,18 +89,19 @@ class BeforeDeleteTest {
                 until.map(at -> new RestoreTarget.Time(at, at.toString())));
     }
 
-    /// Uses the gap of [Shelf#withAGap], with an earlier deletion in the archive.
-    private Resolution beforeLastDeletion(Optional<Instant> until, Life... lives) throws Exception {
+    /// Uses the gap of [TestRepository#withAGap], with an earlier deletion in the archive.
+    private Resolution beforeLastDeletion(Optional<Instant> until, Generation... lives)
+            throws Exception {
         shelf.deletes(15, "config");
         shelf.withAGap();
-        return shelf.chooser(Optional.empty(), (_, _) -> List.of(lives))
-                .choose(beforeDelete(until));
+        return shelf.resolver(Optional.empty(), (_, _) -> List.of(lives))
+                .resolve(beforeDelete(until));
     }
 
     /// The key was deleted again while the archiver was down.
     @Test
     void prefersLaterDeletionInSnapshotToEarlierOneInArchive() throws Exception {
-        var outcome = beforeLastDeletion(Optional.empty(), new Life(16, OptionalLong.of(38)));
+        var outcome = beforeLastDeletion(Optional.empty(), new Generation(16, OptionalLong.of(38)));
 
         assertThat(outcome.orThrow().revision()).isEqualTo(37);
     }
@@ -117,21 +118,23 @@ class BeforeDeleteTest {
 
     @Test
     void searchesPastGapIfKeyExistedThroughout() throws Exception {
-        var outcome = beforeLastDeletion(Optional.empty(), new Life(16, OptionalLong.empty()));
+        var outcome =
+                beforeLastDeletion(Optional.empty(), new Generation(16, OptionalLong.empty()));
 
         assertThat(outcome.orThrow().revision()).isEqualTo(14);
     }
 
     @Test
     void refusesWhenKeyWasRecreatedInGap() throws Exception {
-        var outcome = beforeLastDeletion(Optional.empty(), new Life(25, OptionalLong.empty()));
+        var outcome =
+                beforeLastDeletion(Optional.empty(), new Generation(25, OptionalLong.empty()));
 
         assertThat(outcome).isInstanceOf(Unreachable.class);
     }
 
     @Test
     void ignoresGapAfterTimeLimit() throws Exception {
-        var outcome = beforeLastDeletion(Optional.of(Shelf.received(19)));
+        var outcome = beforeLastDeletion(Optional.of(TestRepository.received(19)));
 
         assertThat(outcome.orThrow().revision()).isEqualTo(14);
     }
@@ -142,11 +145,11 @@ class BeforeDeleteTest {
         shelf.deletes(15, "config");
         shelf.deletes(33, "config");
         shelf.archived();
-        var chooser = shelf.chooser(Optional.empty(), (_, _) -> List.of());
+        var chooser = shelf.resolver(Optional.empty(), (_, _) -> List.of());
 
-        var meanwhile = Shelf.received(33).minusMillis(500);
-        var unsure = (Unreachable) chooser.choose(beforeDelete(Optional.of(meanwhile)));
-        var earlier = chooser.choose(beforeDelete(Optional.of(Shelf.received(32))));
+        var meanwhile = TestRepository.received(33).minusMillis(500);
+        var unsure = (Unreachable) chooser.resolve(beforeDelete(Optional.of(meanwhile)));
+        var earlier = chooser.resolve(beforeDelete(Optional.of(TestRepository.received(32))));
 
         assertThat(unsure.problem()).contains("revision 33");
         assertThat(earlier.orThrow().revision()).isEqualTo(14);
@@ -158,16 +161,16 @@ class BeforeDeleteTest {
         shelf.base(10);
         shelf.base(40);
         var chooser =
-                shelf.chooser(
+                shelf.resolver(
                         Optional.empty(),
                         (_, _) ->
                                 List.of(
-                                        new Life(2, OptionalLong.of(5)),
-                                        new Life(6, OptionalLong.of(30))));
+                                        new Generation(2, OptionalLong.of(5)),
+                                        new Generation(6, OptionalLong.of(30))));
 
-        var unsure = chooser.choose(beforeDelete(Optional.of(Shelf.received(35))));
-        var sure = chooser.choose(beforeDelete(Optional.of(Shelf.received(40))));
-        var earlier = chooser.choose(beforeDelete(Optional.of(Shelf.received(10))));
+        var unsure = chooser.resolve(beforeDelete(Optional.of(TestRepository.received(35))));
+        var sure = chooser.resolve(beforeDelete(Optional.of(TestRepository.received(40))));
+        var earlier = chooser.resolve(beforeDelete(Optional.of(TestRepository.received(10))));
 
         assertThat(((Unreachable) unsure).before().orElseThrow().revision()).isEqualTo(29);
         assertThat(sure.orThrow().revision()).isEqualTo(29);
@@ -186,12 +189,12 @@ class BeforeDeleteTest {
                         OTHER,
                         "token",
                         OTHER.clusterId(),
-                        Optional.of(new LineageOrigin("dev", Shelf.LINEAGE, 60)),
-                        Shelf.received(61));
+                        Optional.of(new LineageOrigin("dev", TestRepository.LINEAGE, 60)),
+                        TestRepository.received(61));
         var informed =
                 new SnapshotHistorySearch() {
                     @Override
-                    public List<Life> lives(Manifest snapshot, byte[] key) {
+                    public List<Generation> generations(Manifest snapshot, byte[] key) {
                         return List.of();
                     }
 
@@ -201,11 +204,11 @@ class BeforeDeleteTest {
                     }
                 };
         var last = beforeDelete(Optional.empty());
-        var earlier = beforeDelete(Optional.of(Shelf.received(40)));
+        var earlier = beforeDelete(Optional.of(TestRepository.received(40)));
 
         assertThat(unreachable(last).problem()).contains("revisions 2 to 62");
         assertThat(chosen(earlier).revision()).isEqualTo(32);
-        assertThat(shelf.chooser(Optional.empty(), informed).choose(last).orThrow().revision())
+        assertThat(shelf.resolver(Optional.empty(), informed).resolve(last).orThrow().revision())
                 .isEqualTo(32);
     }
 
@@ -217,7 +220,8 @@ class BeforeDeleteTest {
 
         assertThat(unreachable(beforeDelete(Optional.empty())).problem())
                 .contains("lineage " + OTHER, "suspect");
-        assertThat(chosen(beforeDelete(Optional.of(Shelf.received(40)))).revision()).isEqualTo(32);
+        assertThat(chosen(beforeDelete(Optional.of(TestRepository.received(40)))).revision())
+                .isEqualTo(32);
     }
 
     @Test
@@ -226,8 +230,8 @@ class BeforeDeleteTest {
         shelf.archived();
 
         var choice =
-                shelf.chooser(Optional.of(new LiveRevision(75, true, Shelf.received(80))))
-                        .choose(beforeDelete(Optional.empty()))
+                shelf.resolver(Optional.of(new LiveRevision(75, true, TestRepository.received(80))))
+                        .resolve(beforeDelete(Optional.empty()))
                         .orThrow();
 
         assertThat(choice.revision()).isEqualTo(32);

@@ -14,17 +14,17 @@ import java.util.Arrays;
 import java.util.List;
 
 class ChainWarningsTest {
-    private static List<String> caveats(Shelf shelf) throws IOException {
-        var holdings = shelf.holdings();
+    private static List<String> caveats(TestRepository shelf) throws IOException {
+        var holdings = shelf.restorableCatalog();
         return ChainWarnings.of(holdings, holdings.newest().orElseThrow());
     }
 
     @Test
     void ignoresCorruptSegmentInRangeRemovedByRetention(@TempDir Path root) throws Exception {
-        try (var shelf = new Shelf(root)) {
+        try (var shelf = new TestRepository(root)) {
             shelf.segment(1, 20);
             shelf.base(50);
-            var segment = shelf.log().catalogue().segments().getFirst().key().text();
+            var segment = shelf.log().catalog().segments().getFirst().key().text();
             var file = shelf.directory().resolve(segment);
             var bytes = Files.readAllBytes(file);
             Files.delete(file);
@@ -34,7 +34,13 @@ class ChainWarningsTest {
 
             shelf.log()
                     .recordRemoved(
-                            new Gap(Shelf.LINEAGE, 1, 30, Gap.RETENTION, Shelf.NOON), shelf.key);
+                            new Gap(
+                                    TestRepository.LINEAGE,
+                                    1,
+                                    30,
+                                    Gap.RETENTION,
+                                    TestRepository.NOON),
+                            shelf.key);
 
             assertThat(caveats(shelf)).noneMatch(text -> text.contains("unusable"));
         }
@@ -44,7 +50,7 @@ class ChainWarningsTest {
     /// since.
     @Test
     void warnsWhenAuthChangesAreUnknown(@TempDir Path root) throws Exception {
-        try (var shelf = new Shelf(root)) {
+        try (var shelf = new TestRepository(root)) {
             shelf.base(10);
             shelf.segment(11, 20);
             assertThat(caveats(shelf)).noneMatch(text -> text.contains("is unknown"));

@@ -76,7 +76,7 @@ class RestorePointResolverTest {
                         manifest.id(),
                         LINEAGE,
                         manifest.stored(),
-                        VerificationLevel.DAMAGED,
+                        VerificationLevel.CORRUPT,
                         Optional.of("checksum mismatch"),
                         "test",
                         manifest.takenAt());
@@ -94,12 +94,12 @@ class RestorePointResolverTest {
 
     private static RestorePointResolver among(
             TrustedSigners trust, HighWatermark highest, int waiting, Backup... backups) {
-        var catalogue = new Catalog("dev", List.of(backups), List.of(), List.of());
+        var catalog = new Catalog("dev", List.of(backups), List.of(), List.of());
         return new RestorePointResolver(
                 new RestorableCatalog(
-                        catalogue,
+                        catalog,
                         new LogCatalog("dev", List.of(), List.of(), List.of()),
-                        trust.key(catalogue),
+                        trust.key(catalog),
                         highest,
                         waiting),
                 new LogSearch((_, _) -> {
@@ -111,7 +111,7 @@ class RestorePointResolverTest {
 
     private static Backup chosen(RestorePointResolver chooser, RestoreTarget target)
             throws Exception {
-        return chooser.choose(target).orThrow().route().base();
+        return chooser.resolve(target).orThrow().chain().base();
     }
 
     private static TrustedSigners ours() {
@@ -120,7 +120,7 @@ class RestorePointResolverTest {
 
     private static OperatorException refusal(RestorePointResolver chooser, RestoreTarget target) {
         return catchThrowableOfType(
-                OperatorException.class, () -> chooser.choose(target).orThrow());
+                OperatorException.class, () -> chooser.resolve(target).orThrow());
     }
 
     @Test
@@ -161,11 +161,11 @@ class RestorePointResolverTest {
     void resumesTimeTargetWithAnotherChainWhenFirstIsCorrupt() throws Exception {
         var time = new RestoreTarget.Time(Instant.EPOCH, "now-15m");
 
-        var choice = among(ours(), damaged(2), backup(3, by(OURS))).again(time, LINEAGE, 200);
+        var choice = among(ours(), damaged(2), backup(3, by(OURS))).resume(time, LINEAGE, 200);
 
         assertThat(choice.target()).isEqualTo(time);
         assertThat(choice.revision()).isEqualTo(200);
-        assertThat(choice.route().base().manifest().revision()).isEqualTo(300);
+        assertThat(choice.chain().base().manifest().revision()).isEqualTo(300);
     }
 
     @Test
@@ -193,7 +193,7 @@ class RestorePointResolverTest {
         var log = new LogCatalog("dev", List.of(), List.of(), List.of(planted));
         var chooser =
                 new RestorePointResolver(
-                        among.holdings().over(log), among.log(), among.bases(), Optional.empty());
+                        among.catalog().withLog(log), among.log(), among.bases(), Optional.empty());
 
         for (long revision : new long[] {101, 103}) {
             var refusal = refusal(chooser, new RestoreTarget.Revision(revision));
@@ -215,20 +215,20 @@ class RestorePointResolverTest {
 
         var refusal = refusal(among(ours(), highest, older), new RestoreTarget.Latest());
         var without =
-                among(ours(), highest, older).choose(new RestoreTarget.Revision(100)).orThrow();
+                among(ours(), highest, older).resolve(new RestoreTarget.Revision(100)).orThrow();
         var with =
-                among(ours(), highest, older, newest).choose(new RestoreTarget.Latest()).orThrow();
+                among(ours(), highest, older, newest).resolve(new RestoreTarget.Latest()).orThrow();
 
         assertThat(refusal.failure()).isEqualTo(Failure.MISMATCH);
         assertThat(refusal.problem()).contains(newest.id().toString(), "rolled back");
         assertThat(refusal.remedy()).contains("--to-revision 100");
-        assertThat(without.caveats())
+        assertThat(without.warnings())
                 .anySatisfy(text ->
                         assertThat(text)
                                 .contains(
                                         newest.id().toString(),
                                         "is missing from the backup store"));
-        assertThat(with.caveats())
+        assertThat(with.warnings())
                 .noneMatch(text -> text.contains("is missing from the backup store"));
     }
 
@@ -278,9 +278,9 @@ class RestorePointResolverTest {
                         "s3://old", new HighWatermark.Archived(LINEAGE, elsewhere));
         var highest = new HighWatermark(Optional.empty(), Optional.empty(), Optional.of(before));
         return among(ours(), highest, backup)
-                .choose(new RestoreTarget.Latest())
+                .resolve(new RestoreTarget.Latest())
                 .orThrow()
-                .caveats();
+                .warnings();
     }
 
     @Test
@@ -288,10 +288,14 @@ class RestorePointResolverTest {
         var latest = new RestoreTarget.Latest();
         var backup = backup(1, by(OURS));
 
-        assertThat(among(ours(), HighWatermark.NONE, 2, backup).choose(latest).orThrow().caveats())
+        assertThat(
+                        among(ours(), HighWatermark.NONE, 2, backup)
+                                .resolve(latest)
+                                .orThrow()
+                                .warnings())
                 .anySatisfy(text ->
                         assertThat(text).contains("2 archive segments", "quorate daemon run"));
-        assertThat(among(ours(), backup).choose(latest).orThrow().caveats())
+        assertThat(among(ours(), backup).resolve(latest).orThrow().warnings())
                 .noneMatch(text -> text.contains("segments"));
 
         var beyond =
@@ -318,19 +322,19 @@ class RestorePointResolverTest {
         var live = Optional.of(new LiveRevision(700, true, Instant.EPOCH));
 
         var choice =
-                new RestorePointResolver(among.holdings(), among.log(), among.bases(), live)
-                        .choose(new RestoreTarget.Snapshot(suspect.id().toString()))
+                new RestorePointResolver(among.catalog(), among.log(), among.bases(), live)
+                        .resolve(new RestoreTarget.Snapshot(suspect.id().toString()))
                         .orThrow();
 
         assertThat(choice.lost())
-                .isEqualTo(new RestorePoint.Lost(700, Optional.empty(), true, List.of()));
+                .isEqualTo(new RestorePoint.DataLoss(700, Optional.empty(), true, List.of()));
     }
 
     @Test
     void skipsSuspectBackup() throws Exception {
         var choice =
                 among(ours(), backup(1, by(OURS)), suspect(5))
-                        .choose(new RestoreTarget.Latest())
+                        .resolve(new RestoreTarget.Latest())
                         .orThrow();
 
         assertThat(choice.revision()).isEqualTo(100);
@@ -379,7 +383,7 @@ class RestorePointResolverTest {
 
     @Test
     void refusesInvalidSignatureAndGivesReason() throws Exception {
-        var forged = backup(1, new SignatureStatus.Forged("the content was changed"));
+        var forged = backup(1, new SignatureStatus.Invalid("the content was changed"));
 
         var refusal =
                 refusal(among(ours(), forged), new RestoreTarget.Snapshot(forged.id().toString()));
@@ -397,7 +401,7 @@ class RestorePointResolverTest {
                 List.of(
                         by(FOREIGN),
                         new SignatureStatus.Unsigned(),
-                        new SignatureStatus.Forged("changed"))) {
+                        new SignatureStatus.Invalid("changed"))) {
             var planted = backup(2, signing);
             var target = new RestoreTarget.Snapshot(planted.id().toString());
 

@@ -32,7 +32,7 @@ class ArchivedLeasesTest {
                         NOON,
                         NOON.plusSeconds(3600));
 
-        assertThat(leases.living()).containsExactlyInAnyOrder(1L, 4L);
+        assertThat(leases.liveLeases()).containsExactlyInAnyOrder(1L, 4L);
         assertThat(leases.grantedSeconds(2)).as("TTL for keys written earlier").hasValue(90);
         assertThat(leases.grantedSeconds(3)).isEmpty();
     }
@@ -48,7 +48,7 @@ class ArchivedLeasesTest {
                         Instant.EPOCH,
                         NOON);
 
-        assertThat(leases.living()).containsExactly(1L);
+        assertThat(leases.liveLeases()).containsExactly(1L);
         assertThat(leases.grantedSeconds(1)).hasValue(60);
     }
 
@@ -79,7 +79,7 @@ class ArchivedLeasesTest {
                         NOON.minusSeconds(300),
                         NOON);
 
-        assertThat(leases.living()).containsExactly(2L);
+        assertThat(leases.liveLeases()).containsExactly(2L);
         assertThat(leases.seconds()).isEqualTo(Map.of(1L, 60L, 2L, 70L, 3L, 80L));
     }
 }

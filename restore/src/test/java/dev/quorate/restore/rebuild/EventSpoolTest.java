@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.snapshot.mvcc.Event;
-import dev.quorate.restore.plan.Shelf;
+import dev.quorate.restore.plan.TestRepository;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -20,11 +20,11 @@ import java.util.List;
 
 class EventSpoolTest {
     @TempDir private Path root;
-    private Shelf shelf;
+    private TestRepository shelf;
 
     @BeforeEach
     void archiveTwentyRevisions() throws Exception {
-        shelf = new Shelf(root);
+        shelf = new TestRepository(root);
         shelf.deletes(15, "config");
         shelf.segment(11, 20);
         shelf.segment(21, 30);
@@ -55,8 +55,14 @@ class EventSpoolTest {
     void replaysEventsUpToRevisionRepeatedly() throws Exception {
         try (var cursor =
                         shelf.log()
-                                .read(shelf.log().catalogue(), Shelf.LINEAGE, 13, shelf.scratch());
-                var spool = EventSpool.fill(root.resolve("spool"), cursor, Shelf.LINEAGE, 16)) {
+                                .read(
+                                        shelf.log().catalog(),
+                                        TestRepository.LINEAGE,
+                                        13,
+                                        shelf.scratch());
+                var spool =
+                        EventSpool.fill(
+                                root.resolve("spool"), cursor, TestRepository.LINEAGE, 16)) {
             assertThat(read(spool, 13)).containsExactly("14.0", "15.0 deleted", "16.0");
             assertThat(read(spool, 13)).hasSize(3);
             assertThat(read(spool, 15)).containsExactly("16.0");
@@ -67,14 +73,16 @@ class EventSpoolTest {
     @Test
     void refusesArchiveThatEndsBeforeRevision() throws Exception {
         try (var cursor =
-                shelf.log().read(shelf.log().catalogue(), Shelf.LINEAGE, 10, shelf.scratch())) {
+                shelf.log()
+                        .read(shelf.log().catalog(), TestRepository.LINEAGE, 10, shelf.scratch())) {
             assertThatExceptionOfType(OperatorException.class)
-                    .isThrownBy(
-                            () -> EventSpool.fill(root.resolve("spool"), cursor, Shelf.LINEAGE, 31))
+                    .isThrownBy(() ->
+                            EventSpool.fill(
+                                    root.resolve("spool"), cursor, TestRepository.LINEAGE, 31))
                     .satisfies(refusal -> {
                         assertThat(refusal.failure()).isEqualTo(Failure.MISMATCH);
                         assertThat(refusal.remedy())
-                                .endsWith("--to-revision " + Shelf.LINEAGE + "@30");
+                                .endsWith("--to-revision " + TestRepository.LINEAGE + "@30");
                     });
         }
     }
@@ -84,8 +92,12 @@ class EventSpoolTest {
         var file = root.resolve("spool");
         try (var cursor =
                         shelf.log()
-                                .read(shelf.log().catalogue(), Shelf.LINEAGE, 10, shelf.scratch());
-                var _ = EventSpool.fill(file, cursor, Shelf.LINEAGE, 12)) {
+                                .read(
+                                        shelf.log().catalog(),
+                                        TestRepository.LINEAGE,
+                                        10,
+                                        shelf.scratch());
+                var _ = EventSpool.fill(file, cursor, TestRepository.LINEAGE, 12)) {
             assertThat(Files.getPosixFilePermissions(file)).hasSize(2);
         }
     }

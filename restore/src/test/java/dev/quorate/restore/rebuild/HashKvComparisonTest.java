@@ -7,7 +7,7 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.snapshot.mvcc.HashKv;
 import dev.quorate.manager.spec.value.MemberId;
-import dev.quorate.restore.plan.Shelf;
+import dev.quorate.restore.plan.TestRepository;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,7 +35,7 @@ class HashKvComparisonTest {
     }
 
     private Manifest base() throws IOException {
-        try (var shelf = new Shelf(root)) {
+        try (var shelf = new TestRepository(root)) {
             return shelf.base(300).manifest();
         }
     }
@@ -53,7 +53,7 @@ class HashKvComparisonTest {
     void oneMatchingSamplePerRevisionIsEnough() throws Exception {
         for (var comparison :
                 List.of(of(other(1, 500), same(2, 500)), of(same(2, 500), other(1, 500)))) {
-            assertThat(comparison.agreed()).contains(same(2, 500));
+            assertThat(comparison.match()).contains(same(2, 500));
             assertThat(comparison.refusal(base())).isEmpty();
         }
     }
@@ -67,7 +67,7 @@ class HashKvComparisonTest {
                 .hasValueSatisfying(refusal -> {
                     assertThat(refusal.problem()).contains("at revision 600");
                     assertThat(refusal.remedy())
-                            .endsWith("--to-revision " + Shelf.LINEAGE + "@400");
+                            .endsWith("--to-revision " + TestRepository.LINEAGE + "@400");
                 });
     }
 

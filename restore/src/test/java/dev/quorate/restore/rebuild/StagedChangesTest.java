@@ -10,7 +10,7 @@ import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.plan.RestoreChain;
-import dev.quorate.restore.plan.Shelf;
+import dev.quorate.restore.plan.TestRepository;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -29,18 +29,18 @@ import java.util.Set;
 class StagedChangesTest {
     @TempDir private Path root;
     private final List<String> notes = new ArrayList<>();
-    private Shelf shelf;
+    private TestRepository shelf;
     private BackupStore store;
 
     @BeforeEach
     void rot() throws Exception {
-        shelf = new Shelf(root);
+        shelf = new TestRepository(root);
         store = Stores.open(new StoreAddress.Directory(shelf.directory()));
-        shelf.provenBase(400);
+        shelf.verifiedBase(400);
         shelf.segment(401, 499);
         shelf.segment(500, 510);
         shelf.segment(511, 1000);
-        shelf.rot(500);
+        shelf.corruptSegment(500);
     }
 
     @AfterEach
@@ -50,7 +50,7 @@ class StagedChangesTest {
     }
 
     private RestoreSource archive() throws Exception {
-        var holdings = shelf.holdings();
+        var holdings = shelf.restorableCatalog();
         return new RestoreSource(
                 BackupRepository.open(store, "dev"),
                 shelf.log(),
@@ -60,22 +60,23 @@ class StagedChangesTest {
 
     /// @return the chain that was used
     private RestoreChain fetch(RestoreSource archive, long revision) throws Exception {
-        var chosen = shelf.holdings().route(Shelf.LINEAGE, revision).orElseThrow();
+        var chosen =
+                shelf.restorableCatalog().chain(TestRepository.LINEAGE, revision).orElseThrow();
         assertThat(chosen.base().manifest().revision()).isEqualTo(400);
         var changes =
                 StagedChanges.fetch(
                         archive, chosen, root.resolve("spool"), shelf.scratch(), listener());
         changes.spool().ifPresent(EventSpool::close);
-        return changes.route();
+        return changes.chain();
     }
 
     private TransferListener listener() {
         return new TransferListener() {
             @Override
-            public void begun(String what, long bytes) {}
+            public void started(String what, long bytes) {}
 
             @Override
-            public void moved(long bytes) {}
+            public void transferred(long bytes) {}
 
             @Override
             public void note(String line) {
@@ -101,7 +102,7 @@ class StagedChangesTest {
 
     @Test
     void truncatesLaterSnapshotForRevisionAfterCorruptSegment() throws Exception {
-        shelf.provenBase(800);
+        shelf.verifiedBase(800);
 
         assertThat(fetch(archive(), 700).truncates()).isTrue();
         assertThat(fetch(archive(), 505).truncates()).isTrue();
@@ -116,7 +117,7 @@ class StagedChangesTest {
     @Test
     void fallsBackToAnotherSnapshotWhenFirstIsCorrupt() throws Exception {
         shelf.base(450);
-        var chosen = shelf.holdings().route(Shelf.LINEAGE, 460).orElseThrow();
+        var chosen = shelf.restorableCatalog().chain(TestRepository.LINEAGE, 460).orElseThrow();
         assertThat(chosen.base().manifest().revision()).isEqualTo(400);
 
         assertThatExceptionOfType(OperatorException.class)
@@ -130,15 +131,15 @@ class StagedChangesTest {
 
     @Test
     void failsWhenFallbackIsAlsoCorrupt() throws Exception {
-        shelf.provenBase(800);
-        var chosen = shelf.holdings().route(Shelf.LINEAGE, 900).orElseThrow();
+        shelf.verifiedBase(800);
+        var chosen = shelf.restorableCatalog().chain(TestRepository.LINEAGE, 900).orElseThrow();
 
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() ->
                         StagedInputs.fetch(archive(), chosen, shelf.scratch(), listener()).close())
                 .satisfies(refusal ->
                         assertThat(refusal.remedy())
-                                .endsWith("--to-revision " + Shelf.LINEAGE + "@499"));
+                                .endsWith("--to-revision " + TestRepository.LINEAGE + "@499"));
     }
 
     /// This applies once a member has its data.
@@ -146,18 +147,18 @@ class StagedChangesTest {
     void doesNotFallBackWhenChainIsFixed() throws Exception {
         shelf.base(800);
 
-        refuses(archive().withoutOthers());
+        refuses(archive().withoutFallback());
     }
 
     /// Otherwise the members of one cluster would have different leases.
     @Test
     void resumesWithLeasesFromCheckpoint() throws Exception {
         var found = Optional.of(new ArchivedLeases(Map.of(7L, 60L), Set.of(7L)));
-        var chosen = shelf.holdings().route(Shelf.LINEAGE, 450).orElseThrow();
+        var chosen = shelf.restorableCatalog().chain(TestRepository.LINEAGE, 450).orElseThrow();
 
         var changes =
                 StagedChanges.fetch(
-                        archive().goneOnWith(found),
+                        archive().resuming(found),
                         chosen,
                         root.resolve("spool"),
                         shelf.scratch(),
@@ -172,6 +173,6 @@ class StagedChangesTest {
                 .isThrownBy(() -> fetch(archive, 900))
                 .satisfies(refusal ->
                         assertThat(refusal.remedy())
-                                .endsWith("--to-revision " + Shelf.LINEAGE + "@499"));
+                                .endsWith("--to-revision " + TestRepository.LINEAGE + "@499"));
     }
 }

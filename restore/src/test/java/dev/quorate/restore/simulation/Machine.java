@@ -28,16 +28,16 @@ final class Machine implements Host {
     private final World world;
     private final HostSpec spec;
     private @Nullable IdentityRecord record;
-    private @Nullable Life life;
+    private @Nullable MemberData memberData;
     private boolean running;
 
     /// The contents of a data directory.
     ///
     /// @param clusterId derived from the cluster token, as in etcd
-    record Life(long clusterId, MemberId member, String name, SmallEtcd store) {
-        static Life of(String token, String name, SmallEtcd store) {
+    record MemberData(long clusterId, MemberId member, String name, SmallEtcd store) {
+        static MemberData of(String token, String name, SmallEtcd store) {
             var clusterId = id(token);
-            return new Life(clusterId, new MemberId(id(name + token)), name, store);
+            return new MemberData(clusterId, new MemberId(id(name + token)), name, store);
         }
 
         private static long id(String text) {
@@ -59,23 +59,23 @@ final class Machine implements Host {
     }
 
     /// Sets up the state that `cluster create` would leave.
-    void found(IdentityRecord identity, Life first) {
-        world.rules().starting(first);
+    void bootstrap(IdentityRecord identity, MemberData first) {
+        world.invariants().starting(first);
         record = identity;
-        life = first;
+        memberData = first;
         running = true;
     }
 
     /// Returns the member if it is running.
-    Optional<Life> serving() {
-        return running ? Optional.ofNullable(life) : Optional.empty();
+    Optional<MemberData> serving() {
+        return running ? Optional.ofNullable(memberData) : Optional.empty();
     }
 
     /// Replaces the data with a different history of the same cluster.
-    void setBack(SmallEtcd other) {
-        var now = life;
+    void rollBack(SmallEtcd other) {
+        var now = memberData;
         if (now != null) {
-            life = new Life(now.clusterId(), now.member(), now.name(), other);
+            memberData = new MemberData(now.clusterId(), now.member(), now.name(), other);
         }
     }
 
@@ -84,9 +84,9 @@ final class Machine implements Host {
         return new HostFacts(
                 record == null ? new MemberRecord.Absent() : new MemberRecord.Present(record),
                 running
-                        ? new MemberProcess.Running(1, World.DAWN, List.of())
+                        ? new MemberProcess.Running(1, World.START_TIME, List.of())
                         : new MemberProcess.None(),
-                life == null ? Data.NONE : Data.PRESENT,
+                memberData == null ? Data.NONE : Data.PRESENT,
                 FREE,
                 List.of(),
                 MemberFailure.NONE);
@@ -117,7 +117,7 @@ final class Machine implements Host {
         effect(
                 "start " + order.identity().member(),
                 () -> {
-                    var placed = life;
+                    var placed = memberData;
                     if (placed == null) {
                         throw new OperatorException(
                                 Failure.REFUSED,
@@ -127,7 +127,7 @@ final class Machine implements Host {
                                 "inspect the host");
                     }
                     if (!running) {
-                        world.rules().starting(placed);
+                        world.invariants().starting(placed);
                         running = true;
                     }
                 });
@@ -144,7 +144,7 @@ final class Machine implements Host {
     }
 
     @Override
-    public void place(HostSpec host, Path preparedMember) throws IOException {
-        effect("place " + preparedMember, () -> life = world.prepared(preparedMember));
+    public void installData(HostSpec host, Path preparedMember) throws IOException {
+        effect("place " + preparedMember, () -> memberData = world.prepared(preparedMember));
     }
 }

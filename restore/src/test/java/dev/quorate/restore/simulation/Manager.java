@@ -1,9 +1,9 @@
 package dev.quorate.restore.simulation;
 
 import dev.quorate.backup.archiver.ArchiveSettings;
-import dev.quorate.backup.archiver.ArchiverInTurns;
 import dev.quorate.backup.archiver.ArchiverSetup;
 import dev.quorate.backup.archiver.BaseSnapshots.Base;
+import dev.quorate.backup.archiver.SteppedArchiver;
 import dev.quorate.backup.capture.SnapshotBackup;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
@@ -20,7 +20,7 @@ import dev.quorate.backup.verify.VerifyOptions;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.simulation.Violation;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.restore.simulation.Step.Deed;
+import dev.quorate.restore.simulation.Step.Action;
 
 import org.jspecify.annotations.Nullable;
 
@@ -41,11 +41,11 @@ final class Manager {
     private static final StoreAddress STORE = new StoreAddress.Directory(Path.of("/model"));
 
     private final World world;
-    private final Restoring restoring;
+    private final RestoreDriver restoreDriver;
 
-    Manager(World world, Restoring restoring) {
+    Manager(World world, RestoreDriver restoreDriver) {
         this.world = world;
-        this.restoring = restoring;
+        this.restoreDriver = restoreDriver;
     }
 
     private static ArchiveSettings often(ArchiveSettings usual) {
@@ -55,25 +55,26 @@ final class Manager {
                 3,
                 usual.spoolBytesMax(),
                 usual.catchUpRevisionsMax(),
-                usual.lookEvery(),
+                usual.pollEvery(),
                 usual.sampleEvery(),
                 usual.listEvery(),
-                usual.patience(),
+                usual.timeout(),
                 Duration.ZERO);
     }
 
-    void play(Program program, Deed deed, int size) throws IOException, InterruptedException {
-        var store = world.flaws().store().apply(new Access(world, program));
-        var site = world.site();
-        switch (deed) {
+    void run(SimulatedProcess program, Action action, int size)
+            throws IOException, InterruptedException {
+        var store = world.hooks().store().apply(new FaultyStore(world, program));
+        var site = world.currentCluster();
+        switch (action) {
             case BACKUP ->
-                    world.tell(
+                    world.log(
                             "%s took a snapshot at revision %s",
                             program.name(), backup(program, site, store).revision());
             case ARCHIVE -> archive(program, site, store);
             case VERIFY -> verify(program, site, store, size > 10 ? 100 : 5 * size);
             case PRUNE -> prune(program, site, store);
-            case RESTORE -> restoring.restore(site, store, size);
+            case RESTORE -> restoreDriver.restore(site, store, size);
             case WRITE,
                     COMPACT,
                     ROLLBACK,
@@ -82,11 +83,11 @@ final class Manager {
                     FORGE_BACKUP,
                     LOSE_LOCAL_STATE,
                     CORRUPT_SPOOL ->
-                    throw new IllegalArgumentException(deed + " is not a manager action");
+                    throw new IllegalArgumentException(action + " is not a manager action");
         }
     }
 
-    private Base backup(Program program, Site site, BackupStore store)
+    private Base backup(SimulatedProcess program, ManagedCluster site, BackupStore store)
             throws IOException, InterruptedException {
         var capture =
                 new SnapshotBackup(
@@ -106,7 +107,7 @@ final class Manager {
     /// Drives the archiver between watch responses. Created first, because the archiver's client
     /// needs it.
     private static final class Turns {
-        private @Nullable ArchiverInTurns archiver;
+        private @Nullable SteppedArchiver archiver;
 
         void stop() {
             if (archiver != null) {
@@ -127,7 +128,7 @@ final class Manager {
         }
     }
 
-    private void archive(Program program, Site site, BackupStore store)
+    private void archive(SimulatedProcess program, ManagedCluster site, BackupStore store)
             throws IOException, InterruptedException {
         var cluster = site.cluster();
         var life = site.machine().serving().orElseThrow();
@@ -135,7 +136,7 @@ final class Manager {
         var etcd = new ModelEtcd(site.machine(), turns::next);
         program.onTrouble(turns::stop);
         var archiver =
-                new ArchiverInTurns(
+                new SteppedArchiver(
                         new ArchiverSetup(
                                 cluster.record().uid(),
                                 LineageId.of(life.clusterId(), cluster.record().incarnation()),
@@ -159,7 +160,7 @@ final class Manager {
                                 world));
         turns.archiver = archiver;
         archiver.archive();
-        archiver.takeLateBase();
+        archiver.takePendingSnapshot();
         var left = PUBLISHED_MAX;
         while (archiver.status().spooledSegments() > 0 && archiver.publish()) {
             if (--left == 0) {
@@ -168,12 +169,12 @@ final class Manager {
         }
         // A process with a failed read deletes nothing here. A long-running one would retry the
         // read.
-        if (archiver.status().spooledSegments() == 0 && !program.blind()) {
-            archiver.tidy();
-            archiver.tidy();
+        if (archiver.status().spooledSegments() == 0 && !program.missedResponse()) {
+            archiver.cleanUp();
+            archiver.cleanUp();
         }
         var status = archiver.status();
-        world.tell(
+        world.log(
                 "%s archived up to revision %d of %d, spooled segments: %d%s",
                 program.name(),
                 status.archivedRevision(),
@@ -182,7 +183,8 @@ final class Manager {
                 status.problem().map(problem -> ": " + problem).orElse(""));
     }
 
-    private void verify(Program program, Site site, BackupStore store, int percent)
+    private void verify(
+            SimulatedProcess program, ManagedCluster site, BackupStore store, int percent)
             throws IOException, InterruptedException {
         var findings =
                 new RepositoryCheck(
@@ -191,11 +193,11 @@ final class Manager {
                                 site.key().verifyingKey(),
                                 new VerifyOptions(
                                         Optional.of(site.key()), VERSION, world, program::check),
-                                RepositoryCheck.Known.NOTHING,
+                                RepositoryCheck.LocalState.NONE,
                                 ScratchDirectory.at(site.cluster().state().scratch()),
                                 TransferListener.none())
                         .run(percent, VerificationLevel.STRUCTURE);
-        findings.problems().forEach(problem -> world.tell("verify found: %s", problem));
+        findings.problems().forEach(problem -> world.log("verify found: %s", problem));
         // The modeled store never loses a snapshot in a way that justifies this finding.
         findings.problems().stream()
                 .filter(problem -> problem.problem().contains("snapshots before"))
@@ -205,18 +207,18 @@ final class Manager {
                 });
     }
 
-    private void prune(Program program, Site site, BackupStore store)
+    private void prune(SimulatedProcess program, ManagedCluster site, BackupStore store)
             throws IOException, InterruptedException {
         var retention =
                 new Pruner(
                         BackupRepository.open(store, site.name()),
                         ChangeLog.open(store, site.name(), site.key().verifyingKey()),
                         site.key(),
-                        world.flaws().policy().apply(world.policy()),
+                        world.hooks().policy().apply(world.policy()),
                         world);
-        var plan = world.flaws().plan().apply(retention.plan());
-        var done = retention.carryOut(plan, program::check);
-        world.tell(
+        var plan = world.hooks().plan().apply(retention.plan());
+        var done = retention.execute(plan, program::check);
+        world.log(
                 "%s pruned backups: %d, segments: %d",
                 program.name(), done.backups().size(), done.segments());
     }

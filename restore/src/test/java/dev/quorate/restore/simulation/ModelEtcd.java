@@ -10,7 +10,7 @@ import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.MemberList.EtcdMember;
 import dev.quorate.manager.etcd.WatchClient;
 import dev.quorate.manager.etcd.WatchStream;
-import dev.quorate.restore.simulation.Machine.Life;
+import dev.quorate.restore.simulation.Machine.MemberData;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -27,7 +27,7 @@ import java.util.function.Consumer;
 record ModelEtcd(Machine machine, Consumer<Boolean> asked) implements Etcd, WatchClient {
     private static final long TERM = 2;
 
-    private Life serving(Endpoint endpoint) throws EtcdException {
+    private MemberData serving(Endpoint endpoint) throws EtcdException {
         return machine.serving()
                 .orElseThrow(
                         () -> new EtcdException(Kind.UNREACHABLE, endpoint + " does not answer"));
@@ -41,7 +41,7 @@ record ModelEtcd(Machine machine, Consumer<Boolean> asked) implements Etcd, Watc
                 .orElse(new EndpointProbe(Optional.empty(), false, false, List.of(), "no answer"));
     }
 
-    private static EndpointProbe.Status status(Life life) {
+    private static EndpointProbe.Status status(MemberData life) {
         var revision = life.store().revision();
         return new EndpointProbe.Status(
                 life.clusterId(),

@@ -8,7 +8,7 @@ import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.simulation.Violation;
-import dev.quorate.restore.simulation.Machine.Life;
+import dev.quorate.restore.simulation.Machine.MemberData;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,15 +23,15 @@ record ModelRestore(World world, Path file) implements RestoredData {
         var store = world.fork(source(world, report), report.revision());
         store.compact(report.compactRevision());
         var directory = near.resolve("." + member + ".restoring");
-        world.prepare(directory.resolve("member"), Life.of(incarnation, member, store));
+        world.prepare(directory.resolve("member"), MemberData.of(incarnation, member, store));
         return directory;
     }
 
     static SnapshotReport report(Path file) throws IOException, InterruptedException {
         try (var snapshot = SnapshotFile.open(file)) {
             return switch (snapshot.verify(TrailerRule.REQUIRED)) {
-                case SnapshotVerdict.Sound(var report) -> report;
-                case SnapshotVerdict.Unsound(var findings) ->
+                case SnapshotVerdict.Intact(var report) -> report;
+                case SnapshotVerdict.Corrupt(var findings) ->
                         throw new Violation(
                                 "restored-data-matches",
                                 "the snapshot file is corrupt: " + findings);
@@ -45,7 +45,7 @@ record ModelRestore(World world, Path file) implements RestoredData {
                 .filter(history -> report.revision() <= history.revision())
                 .filter(history ->
                         history.hash(report.revision(), report.compactRevision())
-                                .agreesWith(report.hashKv()))
+                                .matches(report.hashKv()))
                 .findFirst()
                 .orElseThrow(() ->
                         new Violation(
@@ -55,5 +55,5 @@ record ModelRestore(World world, Path file) implements RestoredData {
     }
 
     @Override
-    public void forget(String member, Path near) {}
+    public void delete(String member, Path near) {}
 }

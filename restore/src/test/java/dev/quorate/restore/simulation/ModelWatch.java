@@ -31,7 +31,7 @@ final class ModelWatch implements WatchStream {
     public Optional<Message> next(Duration wait) {
         // `server/storage/mvcc/watchable_store.go`, syncWatchers
         if (start < store.compactRevision()) {
-            return Optional.of(new Message.Cancelled(store.compactRevision(), "compacted"));
+            return Optional.of(new Message.Canceled(store.compactRevision(), "compacted"));
         }
         asked.accept(left.isEmpty());
         if (left.isEmpty()) {

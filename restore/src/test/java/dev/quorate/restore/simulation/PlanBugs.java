@@ -16,8 +16,8 @@ final class PlanBugs {
     private PlanBugs() {}
 
     private static Optional<RetentionCandidate> newest(PrunePlan plan) {
-        return plan.own().keySet().stream()
-                .filter(one -> one.standing() == RetentionCandidate.Standing.VERIFIED)
+        return plan.catalogEntries().keySet().stream()
+                .filter(one -> one.state() == RetentionCandidate.VerificationState.VERIFIED)
                 .max(Comparator.comparing(RetentionCandidate::id));
     }
 
@@ -31,7 +31,7 @@ final class PlanBugs {
                                                 verdict.kept() && !which.test(verdict.backup()),
                                                 verdict.reason()))
                                 .toList()),
-                plan.own(),
+                plan.catalogEntries(),
                 plan.log(),
                 plan.orphans(),
                 plan.before(),
@@ -45,10 +45,10 @@ final class PlanBugs {
     }
 
     private static boolean olderVerified(PrunePlan plan, RetentionCandidate than) {
-        return plan.own().keySet().stream()
+        return plan.catalogEntries().keySet().stream()
                 .anyMatch(one ->
                         one.lineage().equals(than.lineage())
-                                && one.standing() == RetentionCandidate.Standing.VERIFIED
+                                && one.state() == RetentionCandidate.VerificationState.VERIFIED
                                 && !one.equals(than));
     }
 
@@ -57,11 +57,12 @@ final class PlanBugs {
         return removing(
                 plan,
                 one ->
-                        plan.own().keySet().stream()
+                        plan.catalogEntries().keySet().stream()
                                 .anyMatch(other ->
                                         other.lineage().equals(one.lineage())
-                                                && other.standing()
-                                                        == RetentionCandidate.Standing.VERIFIED
+                                                && other.state()
+                                                        == RetentionCandidate.VerificationState
+                                                                .VERIFIED
                                                 && other.id().revision() > one.id().revision()));
     }
 

@@ -1,8 +1,8 @@
 package dev.quorate.restore.simulation;
 
 import dev.quorate.backup.retention.RetentionPolicy;
-import dev.quorate.restore.simulation.Step.Deed;
-import dev.quorate.restore.simulation.Step.Mishap;
+import dev.quorate.restore.simulation.Step.Action;
+import dev.quorate.restore.simulation.Step.Fault;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,31 +17,31 @@ record Scenario(long seed, RetentionPolicy policy, List<Step> steps) {
     private static final int EFFECTS = 5;
 
     /// The actions, repeated according to their weight.
-    private static final List<Deed> DEEDS =
+    private static final List<Action> ACTIONS =
             List.of(
-                    Deed.WRITE,
-                    Deed.WRITE,
-                    Deed.WRITE,
-                    Deed.WRITE,
-                    Deed.COMPACT,
-                    Deed.ROLLBACK,
-                    Deed.CORRUPT_OBJECT,
-                    Deed.DELETE_OBJECT,
-                    Deed.FORGE_BACKUP,
-                    Deed.LOSE_LOCAL_STATE,
-                    Deed.BACKUP,
-                    Deed.BACKUP,
-                    Deed.BACKUP,
-                    Deed.BACKUP,
-                    Deed.ARCHIVE,
-                    Deed.ARCHIVE,
-                    Deed.ARCHIVE,
-                    Deed.ARCHIVE,
-                    Deed.VERIFY,
-                    Deed.PRUNE,
-                    Deed.PRUNE,
-                    Deed.PRUNE,
-                    Deed.RESTORE);
+                    Action.WRITE,
+                    Action.WRITE,
+                    Action.WRITE,
+                    Action.WRITE,
+                    Action.COMPACT,
+                    Action.ROLLBACK,
+                    Action.CORRUPT_OBJECT,
+                    Action.DELETE_OBJECT,
+                    Action.FORGE_BACKUP,
+                    Action.LOSE_LOCAL_STATE,
+                    Action.BACKUP,
+                    Action.BACKUP,
+                    Action.BACKUP,
+                    Action.BACKUP,
+                    Action.ARCHIVE,
+                    Action.ARCHIVE,
+                    Action.ARCHIVE,
+                    Action.ARCHIVE,
+                    Action.VERIFY,
+                    Action.PRUNE,
+                    Action.PRUNE,
+                    Action.PRUNE,
+                    Action.RESTORE);
 
     Scenario {
         steps = List.copyOf(steps);
@@ -58,10 +58,11 @@ record Scenario(long seed, RetentionPolicy policy, List<Step> steps) {
         // Damage excuses missing data, so half of the runs have none.
         var deeds =
                 random.nextBoolean()
-                        ? DEEDS
-                        : DEEDS.stream()
+                        ? ACTIONS
+                        : ACTIONS.stream()
                                 .filter(deed ->
-                                        deed != Deed.CORRUPT_OBJECT && deed != Deed.DELETE_OBJECT)
+                                        deed != Action.CORRUPT_OBJECT
+                                                && deed != Action.DELETE_OBJECT)
                                 .toList();
         var steps = new ArrayList<Step>();
         for (var left = STEPS_LEAST + random.nextInt(STEPS_MORE); left > 0; left--) {
@@ -71,7 +72,7 @@ record Scenario(long seed, RetentionPolicy policy, List<Step> steps) {
                             deed,
                             1 + random.nextInt(20),
                             random.nextInt(12),
-                            deed.managers() && random.nextBoolean()
+                            deed.byManager() && random.nextBoolean()
                                     ? Optional.of(mishap(random, deed))
                                     : Optional.empty()));
         }
@@ -79,12 +80,12 @@ record Scenario(long seed, RetentionPolicy policy, List<Step> steps) {
     }
 
     /// Picks a fault. Stale listings apply only to pruning.
-    private static Mishap mishap(SplittableRandom random, Deed deed) {
-        var kinds = Mishap.Kind.values();
+    private static Fault mishap(SplittableRandom random, Action deed) {
+        var kinds = Fault.Kind.values();
         var kind = kinds[random.nextInt(kinds.length)];
-        return new Mishap(
-                kind == Mishap.Kind.STALE_LISTING && deed != Deed.PRUNE
-                        ? Mishap.Kind.KILLED_AFTER
+        return new Fault(
+                kind == Fault.Kind.STALE_LISTING && deed != Action.PRUNE
+                        ? Fault.Kind.KILLED_AFTER
                         : kind,
                 1 + random.nextInt(EFFECTS),
                 1 + random.nextInt(20));

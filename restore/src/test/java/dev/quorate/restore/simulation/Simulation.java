@@ -4,8 +4,8 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.simulation.Killed;
-import dev.quorate.restore.simulation.Machine.Life;
-import dev.quorate.restore.simulation.Step.Deed;
+import dev.quorate.restore.simulation.Machine.MemberData;
+import dev.quorate.restore.simulation.Step.Action;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,29 +16,31 @@ import java.util.Optional;
 /// One simulation run, with a cluster that clients write to, a faulty store, and manager processes
 /// that can crash. After the faults end, the whole recovery window must be restorable.
 final class Simulation implements AutoCloseable {
-    private static final List<Deed> SUCCESSORS = List.of(Deed.BACKUP, Deed.PRUNE, Deed.ARCHIVE);
+    private static final List<Action> SUCCESSORS =
+            List.of(Action.BACKUP, Action.PRUNE, Action.ARCHIVE);
 
     private static final int HISTORY = 5;
 
     private final Scenario scenario;
     private final World world;
-    private final Ground ground;
-    private final Restoring restoring;
+    private final RunDirectory runDirectory;
+    private final RestoreDriver restoreDriver;
     private final Manager manager;
     private int programs;
 
-    /// @param template a state directory created by [Ground#prepare]
-    Simulation(Scenario scenario, Flaws flaws, Path template, boolean tracing) throws IOException {
+    /// @param template a state directory created by [RunDirectory#prepare]
+    Simulation(Scenario scenario, BugHooks flaws, Path template, boolean tracing)
+            throws IOException {
         this.scenario = scenario;
         this.world = new World(scenario, flaws, tracing);
-        this.ground = Ground.copy(template, world);
-        this.restoring = new Restoring(world, ground, scenario.seed());
-        this.manager = new Manager(world, restoring);
+        this.runDirectory = RunDirectory.copy(template, world);
+        this.restoreDriver = new RestoreDriver(world, runDirectory, scenario.seed());
+        this.manager = new Manager(world, restoreDriver);
         world.onTakeOver(size -> {
             var next = SUCCESSORS.get(size % SUCCESSORS.size());
             var _ = attempt(next, size, Optional.empty());
         });
-        found();
+        bootstrap();
     }
 
     World world() {
@@ -46,16 +48,16 @@ final class Simulation implements AutoCloseable {
     }
 
     /// Sets up the state that `cluster create` would leave.
-    private void found() throws IOException {
-        var spec = Ground.specification(Ground.CLUSTER);
+    private void bootstrap() throws IOException {
+        var spec = RunDirectory.spec(RunDirectory.CLUSTER);
         var machine = new Machine(world, spec.hosts().getFirst());
-        var cluster = ground.open(Ground.CLUSTER, machine);
+        var cluster = runDirectory.open(RunDirectory.CLUSTER, machine);
         var record = cluster.record();
-        var member = Ground.CLUSTER + "-1";
-        var life = Life.of(record.incarnation(), member, world.newHistory());
-        machine.found(
+        var member = RunDirectory.CLUSTER + "-1";
+        var life = MemberData.of(record.incarnation(), member, world.newHistory());
+        machine.bootstrap(
                 new IdentityRecord(
-                        ground.home().managerUid(),
+                        runDirectory.stateDirectory().managerUid(),
                         record.name(),
                         record.uid(),
                         record.incarnation(),
@@ -63,9 +65,9 @@ final class Simulation implements AutoCloseable {
                         Optional.of(life.member()),
                         Optional.of(life.clusterId()),
                         IdentityRecord.State.JOINED,
-                        World.DAWN),
+                        World.START_TIME),
                 life);
-        world.sites().add(Site.of(cluster, machine, world.bucket()));
+        world.clusters().add(ManagedCluster.of(cluster, machine, world.bucket()));
     }
 
     /// Runs all steps and then the recovery phase.
@@ -73,24 +75,24 @@ final class Simulation implements AutoCloseable {
     /// @return a one-line summary
     String run() throws IOException, InterruptedException {
         for (var step : scenario.steps()) {
-            world.tell("%s", step.told());
+            world.log("%s", step.describe());
             world.pass(Duration.ofHours(step.hours()));
-            if (step.deed().managers()) {
-                var _ = attempt(step.deed(), step.size(), step.mishap());
+            if (step.action().byManager()) {
+                var _ = attempt(step.action(), step.size(), step.fault());
             } else {
-                happens(step.deed(), step.size());
+                applyExternal(step.action(), step.size());
             }
         }
-        return new Ending(world, ground, restoring, this::attempt).await();
+        return new RecoveryPhase(world, runDirectory, restoreDriver, this::attempt).await();
     }
 
     private SmallEtcd store() {
-        return world.site().machine().serving().orElseThrow().store();
+        return world.currentCluster().machine().serving().orElseThrow().store();
     }
 
-    private void happens(Deed deed, int size) throws IOException, InterruptedException {
+    private void applyExternal(Action action, int size) throws IOException, InterruptedException {
         var store = store();
-        switch (deed) {
+        switch (action) {
             case WRITE -> {
                 write(store, size);
                 // Most etcd deployments compact continuously.
@@ -99,22 +101,22 @@ final class Simulation implements AutoCloseable {
                 }
             }
             case COMPACT -> store.compact(Math.max(1, store.revision() - size));
-            case ROLLBACK -> setBack(store, size);
-            case CORRUPT_OBJECT, DELETE_OBJECT -> new Harm(world).happens(deed, size);
-            case FORGE_BACKUP -> new Stranger(world, ground).plants(store, size);
-            case LOSE_LOCAL_STATE -> ground.forget(world.site());
-            case CORRUPT_SPOOL -> Ground.rot(world.site(), size);
+            case ROLLBACK -> rollBack(store, size);
+            case CORRUPT_OBJECT, DELETE_OBJECT -> new ObjectDamage(world).inject(action, size);
+            case FORGE_BACKUP -> new UntrustedWriter(world, runDirectory).forgeBackup(store, size);
+            case LOSE_LOCAL_STATE -> runDirectory.loseLocalState(world.currentCluster());
+            case CORRUPT_SPOOL -> RunDirectory.corruptSpool(world.currentCluster(), size);
             case BACKUP, ARCHIVE, VERIFY, PRUNE, RESTORE ->
-                    throw new IllegalArgumentException(deed + " is a manager action");
+                    throw new IllegalArgumentException(action + " is a manager action");
         }
     }
 
     /// Rolls the cluster back. Archives first, as a daemon would have, so that the next manager
     /// action is the first to see the diverged history.
-    private void setBack(SmallEtcd store, int revisions) {
-        var _ = attempt(Deed.ARCHIVE, 1, Optional.empty());
+    private void rollBack(SmallEtcd store, int revisions) {
+        var _ = attempt(Action.ARCHIVE, 1, Optional.empty());
         var to = Math.max(Math.max(1, store.compactRevision()), store.revision() - revisions);
-        world.site().machine().setBack(world.fork(store, to));
+        world.currentCluster().machine().rollBack(world.fork(store, to));
         write(store(), revisions * (revisions % 3));
     }
 
@@ -127,15 +129,15 @@ final class Simulation implements AutoCloseable {
     /// Runs an action in a new manager process.
     ///
     /// @return the error; empty if the process succeeded or was killed
-    Optional<OperatorException> attempt(Deed deed, int size, Optional<Step.Mishap> mishap) {
-        var program = new Program(world, "%s-%d".formatted(deed, ++programs), mishap);
+    Optional<OperatorException> attempt(Action action, int size, Optional<Step.Fault> mishap) {
+        var program = new SimulatedProcess(world, "%s-%d".formatted(action, ++programs), mishap);
         world.begins(program);
         try {
-            manager.play(program, deed, size);
+            manager.run(program, action, size);
         } catch (Killed killed) {
             return Optional.empty();
         } catch (OperatorException refused) {
-            world.tell("%s: %s %s", program.name(), refused.code(), refused.problem());
+            world.log("%s: %s %s", program.name(), refused.code(), refused.problem());
             return Optional.of(refused);
         } catch (IOException | InterruptedException failed) {
             throw new IllegalStateException(program.name() + " failed", failed);
@@ -147,6 +149,6 @@ final class Simulation implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        ground.close();
+        runDirectory.close();
     }
 }

@@ -6,10 +6,10 @@ import java.util.Optional;
 ///
 /// @param size an amount or selector, depending on the action
 /// @param hours the time that passes before the step
-/// @param mishap the fault injected into the manager
-record Step(Deed deed, int size, int hours, Optional<Mishap> mishap) {
+/// @param fault the fault injected into the manager
+record Step(Action action, int size, int hours, Optional<Fault> fault) {
     /// The actions. [#BACKUP] and all later ones are performed by the manager.
-    enum Deed {
+    enum Action {
         /// Clients write revisions.
         WRITE,
         /// etcd compacts all but the latest revisions.
@@ -32,7 +32,7 @@ record Step(Deed deed, int size, int hours, Optional<Mishap> mishap) {
         PRUNE,
         RESTORE;
 
-        boolean managers() {
+        boolean byManager() {
             return compareTo(BACKUP) >= 0;
         }
     }
@@ -41,7 +41,7 @@ record Step(Deed deed, int size, int hours, Optional<Mishap> mishap) {
     ///
     /// @param effect the number of the put or delete that it affects
     /// @param size a duration or count, depending on the kind
-    record Mishap(Kind kind, int effect, int size) {
+    record Fault(Kind kind, int effect, int size) {
         enum Kind {
             KILLED_BEFORE("is killed before effect %d"),
             KILLED_AFTER("is killed after effect %d"),
@@ -55,26 +55,26 @@ record Step(Deed deed, int size, int hours, Optional<Mishap> mishap) {
 
             private final String told;
 
-            Kind(String told) {
-                this.told = told;
+            Kind(String describe) {
+                this.told = describe;
             }
         }
 
-        String told() {
+        String describe() {
             return kind.told.formatted(effect);
         }
     }
 
-    Step without() {
-        return new Step(deed, size, hours, Optional.empty());
+    Step withoutFault() {
+        return new Step(action, size, hours, Optional.empty());
     }
 
-    String told() {
+    String describe() {
         return "%d h later: %s %d%s"
                 .formatted(
                         hours,
-                        deed,
+                        action,
                         size,
-                        mishap.map(what -> "; the manager " + what.told()).orElse(""));
+                        fault.map(what -> "; the manager " + what.describe()).orElse(""));
     }
 }

@@ -1,11 +1,11 @@
 package dev.quorate.restore.simulation;
 
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ForwardingStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.PutResult;
-import dev.quorate.backup.store.StoreAround;
 import dev.quorate.backup.store.StoredObject;
 
 import java.io.ByteArrayInputStream;
@@ -31,7 +31,7 @@ final class StoreBugs {
 
     /// Verifies an upload against its own buffer instead of the store.
     static BackupStore skipsReadBack(BackupStore store) {
-        return new StoreAround(store) {
+        return new ForwardingStore(store) {
             private final Map<ObjectKey, byte[]> sent = new HashMap<>();
 
             @Override
@@ -54,7 +54,7 @@ final class StoreBugs {
 
     /// Uploads the data after its manifest.
     static BackupStore publishesManifestFirst(BackupStore store) {
-        return new StoreAround(store) {
+        return new ForwardingStore(store) {
             private final Map<ObjectKey, byte[]> later = new HashMap<>();
 
             @Override
@@ -90,7 +90,7 @@ final class StoreBugs {
     }
 
     static BackupStore dropsGapRecords(BackupStore store) {
-        return new StoreAround(store) {
+        return new ForwardingStore(store) {
             @Override
             public PutResult put(ObjectKey key, ObjectSource source, PutCondition condition)
                     throws IOException, InterruptedException {
@@ -111,7 +111,7 @@ final class StoreBugs {
 
     /// Hides the lineage records, so that a rollback never starts a new lineage.
     static BackupStore ignoresRollback(BackupStore store) {
-        return new StoreAround(store) {
+        return new ForwardingStore(store) {
             @Override
             public Stream<StoredObject> list(String folder) throws IOException {
                 return folder.endsWith("/lineages/") ? Stream.empty() : super.list(folder);

@@ -8,9 +8,9 @@ class StoreReplay {
     void replaysSeed() throws Exception {
         var seed = Long.getLong("simulation.seed", 1);
         var bug = System.getProperty("simulation.bug", "");
-        var flaws = bug.isEmpty() ? Flaws.NONE : PlantedBug.valueOf(bug).flaws();
-        try (var seeds = new Seeds()) {
-            System.out.println(seeds.story(Scenario.of(seed), flaws));
+        var flaws = bug.isEmpty() ? BugHooks.NONE : PlantedBug.valueOf(bug).flaws();
+        try (var seeds = new SeedRunner()) {
+            System.out.println(seeds.report(Scenario.of(seed), flaws));
         }
     }
 }

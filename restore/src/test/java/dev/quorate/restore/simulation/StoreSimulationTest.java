@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.retention.RetentionPolicy;
 import dev.quorate.manager.simulation.Violation;
-import dev.quorate.restore.simulation.Step.Deed;
-import dev.quorate.restore.simulation.Step.Mishap;
+import dev.quorate.restore.simulation.Step.Action;
+import dev.quorate.restore.simulation.Step.Fault;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -28,11 +28,11 @@ class StoreSimulationTest {
 
     private static final int SEEDS_FULL = 1_000;
 
-    private static Seeds seeds;
+    private static SeedRunner seeds;
 
     @BeforeAll
     static void prepare() throws IOException {
-        seeds = new Seeds();
+        seeds = new SeedRunner();
     }
 
     @AfterAll
@@ -42,19 +42,19 @@ class StoreSimulationTest {
 
     @Test
     void preservesInvariants() throws Exception {
-        expectKept(1, Integer.getInteger("simulation.stores.seeds", SEEDS));
+        assertNoViolations(1, Integer.getInteger("simulation.stores.seeds", SEEDS));
     }
 
     @Tag("full")
     @Test
     void preservesInvariantsOnManySeeds() throws Exception {
-        expectKept(SEEDS + 1, SEEDS_FULL);
+        assertNoViolations(SEEDS + 1, SEEDS_FULL);
     }
 
-    private static void expectKept(long first, long last) throws Exception {
+    private static void assertNoViolations(long first, long last) throws Exception {
         var failed = new TreeMap<Long, String>();
         for (var seed = first; seed <= last; seed++) {
-            var violation = seeds.play(Scenario.of(seed), Flaws.NONE);
+            var violation = seeds.execute(Scenario.of(seed), BugHooks.NONE);
             if (violation.isPresent()) {
                 failed.put(seed, String.valueOf(violation.get().getMessage()));
             }
@@ -67,7 +67,7 @@ class StoreSimulationTest {
 
     private static String story(long seed) {
         try {
-            return seeds.story(Scenario.of(seed), Flaws.NONE);
+            return seeds.report(Scenario.of(seed), BugHooks.NONE);
         } catch (IOException | InterruptedException e) {
             throw new IllegalStateException(e);
         }
@@ -83,7 +83,7 @@ class StoreSimulationTest {
             var found = Optional.<String>empty();
             while (found.isEmpty() && seed < SEEDS) {
                 seed++;
-                found = seeds.play(Scenario.of(seed), bug.flaws()).map(Throwable::getMessage);
+                found = seeds.execute(Scenario.of(seed), bug.flaws()).map(Throwable::getMessage);
             }
             if (found.isEmpty()) {
                 missed.add(bug);
@@ -101,12 +101,12 @@ class StoreSimulationTest {
     void newArchiveDetectsRollback(int revisions) throws Exception {
         var steps =
                 List.of(
-                        step(Deed.WRITE, 20),
-                        step(Deed.BACKUP, 1),
-                        step(Deed.ROLLBACK, revisions),
-                        step(Deed.ARCHIVE, 1),
-                        step(Deed.WRITE, 20),
-                        step(Deed.ARCHIVE, 1));
+                        step(Action.WRITE, 20),
+                        step(Action.BACKUP, 1),
+                        step(Action.ROLLBACK, revisions),
+                        step(Action.ARCHIVE, 1),
+                        step(Action.WRITE, 20),
+                        step(Action.ARCHIVE, 1));
 
         assertThat(play(steps)).isEmpty();
     }
@@ -116,12 +116,12 @@ class StoreSimulationTest {
     void firstSnapshotAfterRollbackStartsNewLineage() throws Exception {
         var steps =
                 List.of(
-                        step(Deed.WRITE, 20),
-                        step(Deed.ARCHIVE, 1),
-                        step(Deed.WRITE, 20),
-                        step(Deed.ROLLBACK, 15),
-                        step(Deed.WRITE, 4),
-                        step(Deed.BACKUP, 1));
+                        step(Action.WRITE, 20),
+                        step(Action.ARCHIVE, 1),
+                        step(Action.WRITE, 20),
+                        step(Action.ROLLBACK, 15),
+                        step(Action.WRITE, 4),
+                        step(Action.BACKUP, 1));
 
         assertThat(play(steps)).isEmpty();
     }
@@ -131,14 +131,14 @@ class StoreSimulationTest {
     void recordsGapBeforeNewBaseSnapshot() throws Exception {
         var steps =
                 List.of(
-                        step(Deed.WRITE, 20),
-                        step(Deed.ARCHIVE, 1),
-                        step(Deed.WRITE, 4),
-                        step(Deed.ARCHIVE, 1),
-                        step(Deed.WRITE, 20),
-                        step(Deed.COMPACT, 5),
-                        step(Deed.BACKUP, 1),
-                        step(Deed.ARCHIVE, 1));
+                        step(Action.WRITE, 20),
+                        step(Action.ARCHIVE, 1),
+                        step(Action.WRITE, 4),
+                        step(Action.ARCHIVE, 1),
+                        step(Action.WRITE, 20),
+                        step(Action.COMPACT, 5),
+                        step(Action.BACKUP, 1),
+                        step(Action.ARCHIVE, 1));
 
         assertThat(play(steps)).isEmpty();
     }
@@ -150,13 +150,13 @@ class StoreSimulationTest {
     void detectsDeletionDroppedByCompaction(long seed) throws Exception {
         var steps =
                 List.of(
-                        step(Deed.ARCHIVE, 1),
-                        step(Deed.WRITE, 20),
-                        step(Deed.ARCHIVE, 1),
-                        step(Deed.WRITE, 4),
-                        step(Deed.COMPACT, 3),
-                        step(Deed.ARCHIVE, 1),
-                        step(Deed.WRITE, 21));
+                        step(Action.ARCHIVE, 1),
+                        step(Action.WRITE, 20),
+                        step(Action.ARCHIVE, 1),
+                        step(Action.WRITE, 4),
+                        step(Action.COMPACT, 3),
+                        step(Action.ARCHIVE, 1),
+                        step(Action.WRITE, 21));
 
         assertThat(play(seed, steps)).isEmpty();
     }
@@ -165,16 +165,16 @@ class StoreSimulationTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
     void corruptSpooledSegmentLeavesNoGap(int segment) throws Exception {
-        var away = new Mishap(Mishap.Kind.STORE_DOWN, 2, 20);
+        var away = new Fault(Fault.Kind.STORE_DOWN, 2, 20);
         var steps =
                 List.of(
-                        step(Deed.WRITE, 20),
-                        step(Deed.ARCHIVE, 1),
-                        step(Deed.WRITE, 40),
-                        new Step(Deed.ARCHIVE, 1, 1, Optional.of(away)),
-                        step(Deed.CORRUPT_SPOOL, segment),
-                        step(Deed.ARCHIVE, 1),
-                        step(Deed.COMPACT, 1));
+                        step(Action.WRITE, 20),
+                        step(Action.ARCHIVE, 1),
+                        step(Action.WRITE, 40),
+                        new Step(Action.ARCHIVE, 1, 1, Optional.of(away)),
+                        step(Action.CORRUPT_SPOOL, segment),
+                        step(Action.ARCHIVE, 1),
+                        step(Action.COMPACT, 1));
 
         assertThat(play(steps)).isEmpty();
     }
@@ -183,21 +183,21 @@ class StoreSimulationTest {
     /// rerun.
     @Test
     void resumesRestoreInterruptedBeforeVerification() throws Exception {
-        var killed = new Mishap(Mishap.Kind.KILLED_AFTER, 3, 1);
+        var killed = new Fault(Fault.Kind.KILLED_AFTER, 3, 1);
         var steps =
                 List.of(
-                        step(Deed.WRITE, 20),
-                        step(Deed.BACKUP, 1),
-                        new Step(Deed.RESTORE, 2, 1, Optional.of(killed)));
+                        step(Action.WRITE, 20),
+                        step(Action.BACKUP, 1),
+                        new Step(Action.RESTORE, 2, 1, Optional.of(killed)));
 
         assertThat(play(steps)).isEmpty();
     }
 
     @Test
     void backupStopsAfterLosingLockWhileClaimingItsFolder() throws Exception {
-        var hangs = new Mishap(Mishap.Kind.LOCK_LOST, 1, 1);
+        var hangs = new Fault(Fault.Kind.LOCK_LOST, 1, 1);
 
-        assertThat(play(List.of(new Step(Deed.BACKUP, 1, 1, Optional.of(hangs))))).isEmpty();
+        assertThat(play(List.of(new Step(Action.BACKUP, 1, 1, Optional.of(hangs))))).isEmpty();
     }
 
     private static Optional<Violation> play(List<Step> steps) throws Exception {
@@ -205,11 +205,12 @@ class StoreSimulationTest {
     }
 
     private static Optional<Violation> play(long seed, List<Step> steps) throws Exception {
-        return seeds.play(
-                new Scenario(seed, new RetentionPolicy(1, Duration.ofDays(1)), steps), Flaws.NONE);
+        return seeds.execute(
+                new Scenario(seed, new RetentionPolicy(1, Duration.ofDays(1)), steps),
+                BugHooks.NONE);
     }
 
-    private static Step step(Deed deed, int size) {
+    private static Step step(Action deed, int size) {
         return new Step(deed, size, 1, Optional.empty());
     }
 }

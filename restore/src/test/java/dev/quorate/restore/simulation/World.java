@@ -4,7 +4,7 @@ import dev.quorate.backup.retention.RetentionPolicy;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.manager.control.Clock;
-import dev.quorate.restore.simulation.Machine.Life;
+import dev.quorate.restore.simulation.Machine.MemberData;
 
 import org.jspecify.annotations.Nullable;
 
@@ -22,29 +22,29 @@ import java.util.function.IntConsumer;
 
 /// The simulated environment: the store, the clusters with all their histories, and time.
 final class World implements Clock {
-    static final Instant DAWN = Instant.parse("2026-03-02T00:00:00Z");
+    static final Instant START_TIME = Instant.parse("2026-03-02T00:00:00Z");
     static final String VERSION = "3.6.16";
 
     private final RetentionPolicy policy;
-    private final Flaws flaws;
+    private final BugHooks hooks;
     private final boolean tracing;
     private final Random random;
     private final Thread thread = Thread.currentThread();
     private final Bucket bucket = new Bucket();
-    private final Rules rules = new Rules(this);
-    private final List<Site> sites = new ArrayList<>();
+    private final Invariants invariants = new Invariants(this);
+    private final List<ManagedCluster> clusters = new ArrayList<>();
     private final List<SmallEtcd> histories = new ArrayList<>();
-    private final Map<Path, Life> prepared = new HashMap<>();
-    private final Deque<Program> programs = new ArrayDeque<>();
-    private final List<String> told = new ArrayList<>();
-    private Instant now = DAWN;
+    private final Map<Path, MemberData> prepared = new HashMap<>();
+    private final Deque<SimulatedProcess> programs = new ArrayDeque<>();
+    private final List<String> trace = new ArrayList<>();
+    private Instant now = START_TIME;
     private int writes;
     private IntConsumer successor = _ -> {};
 
-    World(Scenario scenario, Flaws flaws, boolean tracing) {
+    World(Scenario scenario, BugHooks hooks, boolean tracing) {
         this.random = new Random(scenario.seed());
         this.policy = scenario.policy();
-        this.flaws = flaws;
+        this.hooks = hooks;
         this.tracing = tracing;
     }
 
@@ -52,25 +52,25 @@ final class World implements Clock {
         return policy;
     }
 
-    Flaws flaws() {
-        return flaws;
+    BugHooks hooks() {
+        return hooks;
     }
 
     Bucket bucket() {
         return bucket;
     }
 
-    Rules rules() {
-        return rules;
+    Invariants invariants() {
+        return invariants;
     }
 
     /// Returns the cluster that clients currently use.
-    Site site() {
-        return sites.getLast();
+    ManagedCluster currentCluster() {
+        return clusters.getLast();
     }
 
-    List<Site> sites() {
-        return sites;
+    List<ManagedCluster> clusters() {
+        return clusters;
     }
 
     /// Returns every history that any cluster has had.
@@ -114,7 +114,7 @@ final class World implements Clock {
 
     @Override
     public long nanos() {
-        return Duration.between(DAWN, now).toNanos();
+        return Duration.between(START_TIME, now).toNanos();
     }
 
     @Override
@@ -126,11 +126,11 @@ final class World implements Clock {
 
     /// Checks whether the caller is on the manager's main thread. Objects are read in parallel, and
     /// their order must not affect the run.
-    boolean here() {
+    boolean onMainThread() {
         return Thread.currentThread().equals(thread);
     }
 
-    void begins(Program program) {
+    void begins(SimulatedProcess program) {
         programs.push(program);
     }
 
@@ -139,7 +139,7 @@ final class World implements Clock {
     }
 
     /// Returns the running process.
-    Program program() {
+    SimulatedProcess program() {
         return programs.element();
     }
 
@@ -154,18 +154,18 @@ final class World implements Clock {
 
     // ---- the store
 
-    void put(Program program, ObjectKey key, byte[] bytes) {
+    void put(SimulatedProcess program, ObjectKey key, byte[] bytes) {
         var before = bucket.find(key);
         bucket.put(key, bytes, now);
-        sites.forEach(site -> site.ledger().changed(key));
-        rules.put(program, key, before);
+        clusters.forEach(currentCluster -> currentCluster.contents().changed(key));
+        invariants.put(program, key, before);
     }
 
-    void delete(Program program, ObjectKey key) {
-        rules.deleting(program, key);
+    void delete(SimulatedProcess program, ObjectKey key) {
+        invariants.deleting(program, key);
         bucket.delete(key, now);
-        sites.forEach(site -> site.ledger().changed(key));
-        rules.deleted(key);
+        clusters.forEach(currentCluster -> currentCluster.contents().changed(key));
+        invariants.deleted(key);
     }
 
     /// Changes an object outside the manager, or deletes it if `bytes` is null.
@@ -175,23 +175,23 @@ final class World implements Clock {
         } else {
             bucket.put(key, bytes, now);
         }
-        sites.forEach(site -> site.ledger().changed(key));
-        rules.spoilt(key);
+        clusters.forEach(currentCluster -> currentCluster.contents().changed(key));
+        invariants.tampered(key);
     }
 
-    static byte[] rotten(byte[] bytes) {
-        var rotten = bytes.clone();
-        rotten[rotten.length / 2] ^= 0x10;
-        return rotten;
+    static byte[] corrupted(byte[] bytes) {
+        var corrupted = bytes.clone();
+        corrupted[corrupted.length / 2] ^= 0x10;
+        return corrupted;
     }
 
     // ---- restored data
 
-    void prepare(Path directory, Life life) {
+    void prepare(Path directory, MemberData life) {
         prepared.put(directory, life);
     }
 
-    Life prepared(Path directory) {
+    MemberData prepared(Path directory) {
         var life = prepared.get(directory);
         if (life == null) {
             throw new IllegalStateException("nothing was prepared in " + directory);
@@ -202,15 +202,15 @@ final class World implements Clock {
     // ---- trace
 
     @SuppressWarnings("AnnotateFormatMethod")
-    void tell(String format, Object... arguments) {
+    void log(String format, Object... arguments) {
         if (tracing) {
-            told.add(
-                    "%8.2f h  ".formatted(Duration.between(DAWN, now).toSeconds() / 3600.0)
+            trace.add(
+                    "%8.2f h  ".formatted(Duration.between(START_TIME, now).toSeconds() / 3600.0)
                             + format.formatted(arguments));
         }
     }
 
-    List<String> told() {
-        return told;
+    List<String> trace() {
+        return trace;
     }
 }

@@ -7,7 +7,7 @@ import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.backup.snapshot.rebuild.Rebuild;
-import dev.quorate.manager.etcd.grpc.KeyValueClient.Held;
+import dev.quorate.manager.etcd.grpc.KeyValueClient.Entry;
 import dev.quorate.restore.keys.BackupKeys;
 
 import org.junit.jupiter.api.AfterEach;
@@ -31,18 +31,18 @@ class KeyVerifierTest {
     private static final long REVISION = 1020;
 
     @TempDir private Path root;
-    private final List<Held> served = new ArrayList<>();
+    private final List<Entry> served = new ArrayList<>();
     private SnapshotFile base;
     private BackupKeys kept;
 
-    private record Living(List<Held> keys) implements KeyVerifier.Served {
+    private record Living(List<Entry> keys) implements KeyVerifier.Served {
         @Override
-        public Optional<Held> find(byte[] key) {
+        public Optional<Entry> find(byte[] key) {
             return keys.stream().filter(held -> Arrays.equals(held.key(), key)).findFirst();
         }
 
         @Override
-        public void forEach(long revision, Consumer<Held> consumer) {
+        public void forEach(long revision, Consumer<Entry> consumer) {
             assertThat(revision).isEqualTo(REVISION);
             keys.forEach(consumer);
         }
@@ -58,7 +58,7 @@ class KeyVerifierTest {
         kept = new BackupKeys(Rebuild.from(base), KeyScope.all());
         kept.forEach(key ->
                 served.addFirst(
-                        new Held(
+                        new Entry(
                                 key.key(),
                                 key.value(),
                                 key.createRevision(),
@@ -100,12 +100,12 @@ class KeyVerifierTest {
 
         for (var other :
                 List.of(
-                        new Held(bytes("extra"), value, created, changed, version, lease),
-                        new Held(key, bytes("another"), created, changed, version, lease),
-                        new Held(key, value, created + 1, changed, version, lease),
-                        new Held(key, value, created, changed + 1, version, lease),
-                        new Held(key, value, created, changed, version + 1, lease),
-                        new Held(key, value, created, changed, version, lease + 1))) {
+                        new Entry(bytes("extra"), value, created, changed, version, lease),
+                        new Entry(key, bytes("another"), created, changed, version, lease),
+                        new Entry(key, value, created + 1, changed, version, lease),
+                        new Entry(key, value, created, changed + 1, version, lease),
+                        new Entry(key, value, created, changed, version + 1, lease),
+                        new Entry(key, value, created, changed, version, lease + 1))) {
             served.set(0, other);
 
             var found = compare();
@@ -127,7 +127,7 @@ class KeyVerifierTest {
 
     @Test
     void detectsExtraKey() throws Exception {
-        served.add(new Held(bytes("extra"), bytes("value"), 7, 7, 1, 0));
+        served.add(new Entry(bytes("extra"), bytes("value"), 7, 7, 1, 0));
 
         var found = compare();
 

@@ -148,7 +148,7 @@ class RestoreVerifierTest {
 
     private static void expectRefusal(ErrorCode code, RestoreVerifier prover, Cluster cluster) {
         assertThatExceptionOfType(OperatorException.class)
-                .isThrownBy(() -> prover.prove(cluster))
+                .isThrownBy(() -> prover.verify(cluster))
                 .satisfies(refusal -> assertThat(refusal.code()).isEqualTo(code));
     }
 
@@ -183,7 +183,7 @@ class RestoreVerifierTest {
                             (_, _, _) -> KEYS,
                             (_, _, _) -> Optional.of("they differ"));
 
-            assertThat(same.prove(cluster).revision()).isEqualTo(40);
+            assertThat(same.verify(cluster).revision()).isEqualTo(40);
             expectRefusal(ErrorCode.RESTORE_VERIFICATION_FAILED, other, cluster);
         }
     }

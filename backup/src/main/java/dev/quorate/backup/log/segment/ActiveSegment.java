@@ -33,29 +33,29 @@ public final class ActiveSegment implements AutoCloseable {
 
     private final FileChannel file;
     private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
-    private final SegmentEncryption sealing;
+    private final SegmentEncryption encryption;
     private final LogPosition.Tracker chain;
     private final List<LeaseGrant> leases = new ArrayList<>();
 
     /// Detects corruption of the finalized changes, which may wait hours until they are merged.
-    private final CRC32C sealedSum = new CRC32C();
+    private final CRC32C finishedChecksum = new CRC32C();
 
     private LogPosition start;
     private Optional<SegmentWriter.Draft> unmerged = Optional.empty();
-    private long sealedBytes;
-    private long wholeBytes;
+    private long finishedBytes;
+    private long completeBytes;
     private long writtenBytes;
-    private long wholeEvents;
+    private long completeEvents;
     private int openEvents;
     private boolean open;
     private Instant notBefore = Instant.EPOCH;
     private Instant notAfter = Instant.EPOCH;
 
-    private ActiveSegment(FileChannel file, LogPosition start, SegmentEncryption sealing) {
+    private ActiveSegment(FileChannel file, LogPosition start, SegmentEncryption encryption) {
         this.file = file;
         this.start = start;
-        this.sealing = sealing;
-        this.chain = new LogPosition.Tracker(start, sealing.key());
+        this.encryption = encryption;
+        this.chain = new LogPosition.Tracker(start, encryption.key());
     }
 
     /// Opens a buffer for unencrypted segments.
@@ -65,8 +65,8 @@ public final class ActiveSegment implements AutoCloseable {
 
     /// @param path the buffer file, which is replaced and gets mode 0600
     /// @param start the position before the first revision
-    /// @param sealing the encryption settings, with the chain key of `start`
-    public static ActiveSegment open(Path path, LogPosition start, SegmentEncryption sealing)
+    /// @param encryption the encryption settings, with the chain key of `start`
+    public static ActiveSegment open(Path path, LogPosition start, SegmentEncryption encryption)
             throws IOException {
         var ownerOnly =
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
@@ -74,7 +74,9 @@ public final class ActiveSegment implements AutoCloseable {
         // have the old file open and resume writing.
         Files.deleteIfExists(path);
         return new ActiveSegment(
-                FileChannel.open(path, Set.of(CREATE_NEW, READ, WRITE), ownerOnly), start, sealing);
+                FileChannel.open(path, Set.of(CREATE_NEW, READ, WRITE), ownerOnly),
+                start,
+                encryption);
     }
 
     /// Starts a revision, which must directly follow the previous one.
@@ -91,11 +93,11 @@ public final class ActiveSegment implements AutoCloseable {
     /// Appends an event to the open revision.
     public void event(boolean deletion, byte[] keyValue) throws IOException {
         if (openEvents == 0) {
-            room(1 + Long.BYTES).put(SegmentFormat.REVISION).putLong(chain.revision() + 1);
+            reserve(1 + Long.BYTES).put(SegmentFormat.REVISION).putLong(chain.revision() + 1);
             writtenBytes += 1 + Long.BYTES;
         }
         chain.event(deletion, keyValue);
-        room(1 + Integer.BYTES).put(SegmentFormat.eventTag(deletion)).putInt(keyValue.length);
+        reserve(1 + Integer.BYTES).put(SegmentFormat.eventTag(deletion)).putInt(keyValue.length);
         put(keyValue);
         writtenBytes += 1 + Integer.BYTES + keyValue.length;
         openEvents++;
@@ -109,23 +111,23 @@ public final class ActiveSegment implements AutoCloseable {
         if (!open || openEvents == 0) {
             throw new IllegalStateException("no open revision with events");
         }
-        room(1 + Integer.BYTES + 2 * Long.BYTES)
+        reserve(1 + Integer.BYTES + 2 * Long.BYTES)
                 .put(SegmentFormat.REVISION_END)
                 .putInt(openEvents)
                 .putLong(SegmentFormat.micros(earliest))
                 .putLong(SegmentFormat.micros(latest));
         writtenBytes += 1 + Integer.BYTES + 2 * Long.BYTES;
-        if (wholeEvents == 0) {
+        if (completeEvents == 0) {
             notBefore = earliest;
         }
         notAfter = latest;
         chain.end();
         open = false;
-        wholeBytes = writtenBytes;
-        wholeEvents += openEvents;
+        completeBytes = writtenBytes;
+        completeEvents += openEvents;
     }
 
-    private ByteBuffer room(int bytes) throws IOException {
+    private ByteBuffer reserve(int bytes) throws IOException {
         if (buffer.remaining() < bytes) {
             flush();
         }
@@ -134,7 +136,7 @@ public final class ActiveSegment implements AutoCloseable {
 
     private void put(byte[] bytes) throws IOException {
         if (bytes.length <= BUFFER_BYTES) {
-            room(bytes.length).put(bytes);
+            reserve(bytes.length).put(bytes);
         } else {
             flush();
             write(ByteBuffer.wrap(bytes));
@@ -156,8 +158,8 @@ public final class ActiveSegment implements AutoCloseable {
     public void abandon() throws IOException {
         if (open) {
             flush();
-            file.truncate(wholeBytes).position(wholeBytes);
-            writtenBytes = wholeBytes;
+            file.truncate(completeBytes).position(completeBytes);
+            writtenBytes = completeBytes;
             open = false;
         }
     }
@@ -189,7 +191,7 @@ public final class ActiveSegment implements AutoCloseable {
 
     /// Returns whether no complete revision is waiting to be finalized.
     public boolean empty() {
-        return wholeEvents == 0;
+        return completeEvents == 0;
     }
 
     /// Returns the earliest possible commit time of the first revision. Valid only if not empty.
@@ -203,30 +205,30 @@ public final class ActiveSegment implements AutoCloseable {
 
     /// Returns the size of the changes that are not finalized.
     public long bytes() {
-        return writtenBytes - sealedBytes;
+        return writtenBytes - finishedBytes;
     }
 
     /// Returns the size of the finalized changes that are not merged.
-    public long sealedBytes() {
-        return sealedBytes;
+    public long finishedBytes() {
+        return finishedBytes;
     }
 
     /// The auth state and HashKV samples to store in a segment's footer.
-    public record Surroundings(AuthState auth, List<HashKvSample> marks) {
-        public Surroundings {
-            marks = List.copyOf(marks);
+    public record FooterData(AuthState auth, List<HashKvSample> samples) {
+        public FooterData {
+            samples = List.copyOf(samples);
         }
 
         /// Combines the newer auth state with as many samples as a segment can hold.
-        Surroundings and(Surroundings next) {
-            var all = Stream.concat(next.marks.stream(), marks.stream());
-            return new Surroundings(next.auth, all.limit(SegmentFormat.SAMPLES_MAX).toList());
+        FooterData and(FooterData next) {
+            var all = Stream.concat(next.samples.stream(), samples.stream());
+            return new FooterData(next.auth, all.limit(SegmentFormat.SAMPLES_MAX).toList());
         }
     }
 
     /// Writes all complete revisions to a durable segment file in the directory and starts a new
     /// segment. No revision may be open.
-    public LocalSegment seal(Path directory, Surroundings around, SigningKey key)
+    public LocalSegment finish(Path directory, FooterData footerData, SigningKey key)
             throws IOException {
         if (open || empty()) {
             throw new IllegalStateException("the segment is empty or a revision is open");
@@ -237,26 +239,26 @@ public final class ActiveSegment implements AutoCloseable {
                         start,
                         position(),
                         chain.beforeLast().orElse(start.hash()),
-                        wholeEvents,
+                        completeEvents,
                         List.copyOf(leases),
                         notBefore,
                         notAfter,
-                        around);
-        var sealed =
-                new SegmentWriter(directory, key, sealing)
-                        .seal(
+                        footerData);
+        var finished =
+                new SegmentWriter(directory, key, encryption)
+                        .write(
                                 file,
-                                sealedBytes,
-                                wholeBytes,
+                                finishedBytes,
+                                completeBytes,
                                 draft,
-                                sealedSum,
+                                finishedChecksum,
                                 OptionalLong.empty());
         unmerged = Optional.of(unmerged.map(before -> before.and(draft)).orElse(draft));
         start = position();
-        sealedBytes = wholeBytes;
-        wholeEvents = 0;
+        finishedBytes = completeBytes;
+        completeEvents = 0;
         leases.clear();
-        return sealed;
+        return finished;
     }
 
     /// Writes one additional segment that combines all segments finalized since the last merge.
@@ -267,29 +269,29 @@ public final class ActiveSegment implements AutoCloseable {
                     "no finalized segments, or changes were added after the last one");
         }
         var merged =
-                new SegmentWriter(directory, key, sealing)
-                        .seal(
+                new SegmentWriter(directory, key, encryption)
+                        .write(
                                 file,
                                 0,
-                                sealedBytes,
+                                finishedBytes,
                                 unmerged.get(),
                                 new CRC32C(),
-                                OptionalLong.of(sealedSum.getValue()));
-        forgetSealed();
+                                OptionalLong.of(finishedChecksum.getValue()));
+        discardFinished();
         return merged;
     }
 
     /// Discards the finalized changes without merging them. Call it only directly after finalizing
     /// a segment.
-    public void forgetSealed() throws IOException {
+    public void discardFinished() throws IOException {
         if (open || !empty()) {
             throw new IllegalStateException("changes were added after the last finalized segment");
         }
         file.truncate(0).position(0);
         unmerged = Optional.empty();
-        sealedSum.reset();
-        sealedBytes = 0;
-        wholeBytes = 0;
+        finishedChecksum.reset();
+        finishedBytes = 0;
+        completeBytes = 0;
         writtenBytes = 0;
     }
 

@@ -25,7 +25,7 @@ public record ChainHash(String hex) {
 
     /// Returns the initial hash of a chain, which is derived from the lineage and start revision.
     public static ChainHash start(LineageId lineage, long revision, ChainKey key) {
-        var sum = key.sum();
+        var sum = key.hasher();
         sum.update(START);
         sum.update(lineage.text().getBytes(StandardCharsets.US_ASCII));
         sum.update(ByteBuffer.allocate(Long.BYTES).putLong(revision).flip());

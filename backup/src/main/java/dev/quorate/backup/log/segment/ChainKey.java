@@ -73,20 +73,20 @@ public final class ChainKey {
 
     /// Returns the XOR mask for a sample's hash in the unencrypted footer. HashKV is a checksum of
     /// all values, so two unmasked samples would confirm a guess of the writes between them.
-    int mask(HashKvSample mark) {
-        var sum = sum();
-        sum.update(SAMPLE);
-        sum.update(
+    int mask(HashKvSample sample) {
+        var hasher = hasher();
+        hasher.update(SAMPLE);
+        hasher.update(
                 ByteBuffer.allocate(3 * Long.BYTES)
-                        .putLong(mark.member().value())
-                        .putLong(mark.revision())
-                        .putLong(mark.compactRevision())
+                        .putLong(sample.member().value())
+                        .putLong(sample.revision())
+                        .putLong(sample.compactRevision())
                         .array());
-        return ByteBuffer.wrap(sum.finish()).getInt();
+        return ByteBuffer.wrap(hasher.finish()).getInt();
     }
 
     /// A reusable 32-byte hash function.
-    interface Sum {
+    interface Hasher {
         /// Discards the input added so far.
         void reset();
 
@@ -98,7 +98,7 @@ public final class ChainKey {
         byte[] finish();
     }
 
-    Sum sum() {
+    Hasher hasher() {
         return keyed() ? new Keyed(mac()) : new Plain(Sha256.newDigest());
     }
 
@@ -112,7 +112,7 @@ public final class ChainKey {
         }
     }
 
-    private record Plain(MessageDigest digest) implements Sum {
+    private record Plain(MessageDigest digest) implements Hasher {
         @Override
         public void reset() {
             digest.reset();
@@ -134,7 +134,7 @@ public final class ChainKey {
         }
     }
 
-    private record Keyed(Mac mac) implements Sum {
+    private record Keyed(Mac mac) implements Hasher {
         @Override
         public void reset() {
             mac.reset();

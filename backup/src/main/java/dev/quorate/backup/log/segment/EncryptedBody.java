@@ -21,34 +21,34 @@ public final class EncryptedBody {
     /// Starts decryption. This reads only the age header, so a wrong identity fails immediately.
     ///
     /// @throws OperatorException [Failure#WRONG_KEY] if no identity can decrypt the body
-    public static InputStream open(InputStream sealed, Segment segment, AgeIdentities identities)
+    public static InputStream open(InputStream encrypted, Segment segment, AgeIdentities identities)
             throws IOException {
         if (!identities.any()) {
             throw new OperatorException(
                     Failure.WRONG_KEY,
                     ErrorCode.IDENTITY_NEEDED,
                     "cannot decrypt %s without an identity: it is encrypted for %s"
-                            .formatted(what(segment), recipients(segment)),
+                            .formatted(describe(segment), recipients(segment)),
                     "Nothing was read or written.",
                     "repeat the command with --identity FILE  # the private key of one of these"
                             + " recipients");
         }
         try {
-            return identities.open(sealed);
-        } catch (DecryptionException closed) {
-            if (closed.reason() == DecryptionException.Reason.DAMAGED) {
+            return identities.decrypt(encrypted);
+        } catch (DecryptionException failure) {
+            if (failure.reason() == DecryptionException.Reason.CORRUPT) {
                 throw new SegmentException(
-                        Kind.CHAIN_BROKEN, "decryption failed: " + closed.getMessage(), closed);
+                        Kind.CHAIN_BROKEN, "decryption failed: " + failure.getMessage(), failure);
             }
             throw new OperatorException(
                     Failure.WRONG_KEY,
                     ErrorCode.WRONG_IDENTITY,
                     "cannot decrypt %s with the given identities: it is encrypted for %s"
-                            .formatted(what(segment), recipients(segment)),
+                            .formatted(describe(segment), recipients(segment)),
                     "Nothing was read or written.",
                     "repeat the command with --identity FILE  # the private key of one of these"
                             + " recipients",
-                    closed);
+                    failure);
         }
     }
 
@@ -73,11 +73,11 @@ public final class EncryptedBody {
         }
     }
 
-    private static String what(Segment segment) {
+    private static String describe(Segment segment) {
         return "the segment for revisions %d to %d".formatted(segment.first(), segment.last());
     }
 
     private static String recipients(Segment segment) {
-        return String.join(", ", segment.seal().orElseThrow().recipients());
+        return String.join(", ", segment.encryption().orElseThrow().recipients());
     }
 }

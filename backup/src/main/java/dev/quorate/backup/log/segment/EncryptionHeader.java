@@ -7,24 +7,24 @@ import java.util.List;
 /// @param chain the [ChainKey#id]; segments with different keys belong to different chains
 /// @param beforeLast H(last - 1), used with the key to check that the cluster still has the same
 ///   last revision
-/// @param marks the HashKV samples with masked hashes; [SegmentCursor#marks] unmasks them
+/// @param samples the HashKV samples with masked hashes; [SegmentCursor#samples] unmasks them
 /// @param recipients the first [#RECIPIENTS_MAX] age recipients
 public record EncryptionHeader(
-        long chain, ChainHash beforeLast, List<HashKvSample> marks, List<String> recipients) {
+        long chain, ChainHash beforeLast, List<HashKvSample> samples, List<String> recipients) {
     static final int RECIPIENTS_MAX = 32;
 
     public EncryptionHeader {
-        marks = List.copyOf(marks);
+        samples = List.copyOf(samples);
         recipients = List.copyOf(recipients);
     }
 
     /// Masks or unmasks the hash of a sample.
-    static HashKvSample masked(HashKvSample mark, ChainKey key) {
+    static HashKvSample masked(HashKvSample sample, ChainKey key) {
         return new HashKvSample(
-                mark.member(),
-                mark.revision(),
-                mark.compactRevision(),
-                mark.hash() ^ key.mask(mark),
-                mark.at());
+                sample.member(),
+                sample.revision(),
+                sample.compactRevision(),
+                sample.hash() ^ key.mask(sample),
+                sample.at());
     }
 }

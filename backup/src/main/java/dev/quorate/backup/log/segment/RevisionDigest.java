@@ -7,14 +7,14 @@ import java.util.Optional;
 
 /// Computes chain hashes one revision at a time.
 final class RevisionDigest {
-    private final ChainKey.Sum sum;
+    private final ChainKey.Hasher sum;
     private final ByteBuffer number = ByteBuffer.allocate(Long.BYTES + Integer.BYTES + 1);
     private byte[] hash;
     private byte @Nullable [] before;
 
     RevisionDigest(ChainHash before, ChainKey key) {
         this.hash = before.bytes();
-        this.sum = key.sum();
+        this.sum = key.hasher();
     }
 
     void begin(long revision) {

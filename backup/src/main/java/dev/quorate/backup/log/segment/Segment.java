@@ -16,12 +16,13 @@ import java.util.Optional;
 /// @param events the total number of events
 /// @param notBefore the earliest possible commit time of the first revision
 /// @param notAfter when the last revision was received
-/// @param marks the HashKV samples; an encrypted segment has them in its [EncryptionHeader] instead
+/// @param samples the HashKV samples; an encrypted segment has them in its [EncryptionHeader]
+///   instead
 /// @param auth etcd's auth state when the segment was finalized
 /// @param objectBytes the size of the stored object
 /// @param bodyBytes the uncompressed size of the body
 /// @param contentSha256 the digest of all bytes before the footer
-/// @param seal the encryption fields; empty if the segment is not encrypted
+/// @param encryption the encryption fields; empty if the segment is not encrypted
 public record Segment(
         LineageId lineage,
         long first,
@@ -33,20 +34,34 @@ public record Segment(
         Instant notBefore,
         Instant notAfter,
         AuthState auth,
-        List<HashKvSample> marks,
+        List<HashKvSample> samples,
         long objectBytes,
         long bodyBytes,
         ChainHash contentSha256,
-        Optional<EncryptionHeader> seal,
+        Optional<EncryptionHeader> encryption,
         VerifyingKey signer) {
     public Segment {
-        marks = List.copyOf(marks);
+        samples = List.copyOf(samples);
     }
 
     Segment with(long size, ChainHash content) {
         return new Segment(
-                lineage, first, last, before, after, events, leases, notBefore, notAfter, auth,
-                marks, size, bodyBytes, content, seal, signer);
+                lineage,
+                first,
+                last,
+                before,
+                after,
+                events,
+                leases,
+                notBefore,
+                notAfter,
+                auth,
+                samples,
+                size,
+                bodyBytes,
+                content,
+                encryption,
+                signer);
     }
 
     /// Returns whether this is the first segment of a chain.
@@ -54,7 +69,7 @@ public record Segment(
     /// @param key the chain key of the lineage, or [ChainKey#NONE]
     /// @return empty if the segment is encrypted and has a different chain key
     public Optional<Boolean> startsChain(ChainKey key) {
-        var own = seal.isPresent() ? key : ChainKey.NONE;
+        var own = encryption.isPresent() ? key : ChainKey.NONE;
         return own.id() == chain()
                 ? Optional.of(before.equals(ChainHash.start(lineage, first - 1, own)))
                 : Optional.empty();
@@ -62,6 +77,6 @@ public record Segment(
 
     /// Returns the [ChainKey#id] of the segment, or 0 if it is not encrypted.
     public long chain() {
-        return seal.map(EncryptionHeader::chain).orElse(0L);
+        return encryption.map(EncryptionHeader::chain).orElse(0L);
     }
 }

@@ -197,13 +197,13 @@ public final class SegmentCursor implements AutoCloseable {
     }
 
     /// Returns the unmasked HashKV samples taken while the segment was written.
-    public List<HashKvSample> marks() {
-        return segment.seal()
-                .map(seal ->
-                        seal.marks().stream()
-                                .map(mark -> EncryptionHeader.masked(mark, key))
+    public List<HashKvSample> samples() {
+        return segment.encryption()
+                .map(encryption ->
+                        encryption.samples().stream()
+                                .map(sample -> EncryptionHeader.masked(sample, key))
                                 .toList())
-                .orElse(segment.marks());
+                .orElse(segment.samples());
     }
 
     /// Returns the position of the last revision that was read completely.

@@ -16,7 +16,7 @@ public record SegmentEncryption(ChainKey key, AgeRecipients recipients) {
         }
     }
 
-    public boolean any() {
+    public boolean enabled() {
         return key.keyed();
     }
 }

@@ -7,7 +7,7 @@ public final class SegmentException extends IOException {
     /// The type of defect.
     public enum Kind {
         /// The object is not in the segment format.
-        NO_SEGMENT("is not a segment"),
+        NOT_A_SEGMENT("is not a segment"),
         /// The end of the object is missing.
         TRUNCATED("is truncated"),
         /// The object exists, but the store cannot read all of it.
@@ -17,7 +17,7 @@ public final class SegmentException extends IOException {
         /// A newer Quorate version wrote the segment.
         TOO_NEW("has a newer format"),
         /// The segment was modified after it was signed.
-        FORGED("has an invalid signature"),
+        BAD_SIGNATURE("has an invalid signature"),
         /// The segment is intact but signed by an untrusted key.
         FOREIGN("is signed by another key"),
         /// The segment is intact but stored under another segment's name.
@@ -37,7 +37,7 @@ public final class SegmentException extends IOException {
         }
 
         /// Returns whether this defect can be accidental, as opposed to tampering.
-        public boolean damage() {
+        public boolean accidental() {
             return this == TRUNCATED || this == UNREADABLE || this == CORRUPT;
         }
     }

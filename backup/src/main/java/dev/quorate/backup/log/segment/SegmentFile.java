@@ -59,7 +59,7 @@ public final class SegmentFile {
                         Kind.CORRUPT, "SHA-256 mismatch in the first %d bytes".formatted(footerAt));
             }
             requireSame(header, segment);
-            requirePlace(segment, size, lineage, expected);
+            requireName(segment, size, lineage, expected);
             requireSigner(segment, trusted);
             return new SegmentFile(file, segment, header, footerAt);
         }
@@ -69,8 +69,8 @@ public final class SegmentFile {
     ///
     /// @return empty if the file name is not a segment name
     /// @throws SegmentException if a check fails
-    public static Optional<LocalSegment> sealed(Path file, LineageId lineage, VerifyingKey trusted)
-            throws IOException {
+    public static Optional<LocalSegment> openSpooled(
+            Path file, LineageId lineage, VerifyingKey trusted) throws IOException {
         var name = SegmentName.parse(file.getFileName().toString());
         if (name.isEmpty()) {
             return Optional.empty();
@@ -101,19 +101,19 @@ public final class SegmentFile {
                 || header.first() != segment.first()
                 || header.last() != segment.last()
                 || !header.before().equals(segment.before())
-                || header.sealed() != segment.seal().isPresent()) {
+                || header.encrypted() != segment.encryption().isPresent()) {
             throw new SegmentException(Kind.CORRUPT, "the header does not match the footer");
         }
     }
 
-    public static void requirePlace(
+    public static void requireName(
             Segment segment, long size, LineageId lineage, SegmentName expected)
             throws SegmentException {
         if (!segment.lineage().equals(lineage)
                 || segment.first() != expected.first()
                 || segment.last() != expected.last()
                 || segment.objectBytes() != size
-                || segment.seal().isPresent() != expected.sealed()) {
+                || segment.encryption().isPresent() != expected.encrypted()) {
             throw new SegmentException(
                     Kind.MISPLACED,
                     "contains revisions %d to %d of lineage %s in %d bytes"
@@ -151,8 +151,8 @@ public final class SegmentFile {
 
     /// Returns the chain hash H(last - 1). For an unencrypted segment this reads the whole body.
     public ChainHash beforeLast() throws IOException {
-        if (segment.seal().isPresent()) {
-            return segment.seal().get().beforeLast();
+        if (segment.encryption().isPresent()) {
+            return segment.encryption().get().beforeLast();
         }
         var before = segment.before();
         try (var cursor = read()) {
@@ -178,11 +178,11 @@ public final class SegmentFile {
         try {
             channel.position(bodyAt);
             var rest = new BufferedInputStream(Channels.newInputStream(channel), BUFFER_BYTES);
-            if (segment.seal().isEmpty()) {
-                return SegmentCursor.over(segment, ChainKey.NONE, unpacked(rest), channel);
+            if (segment.encryption().isEmpty()) {
+                return SegmentCursor.over(segment, ChainKey.NONE, decompressed(rest), channel);
             }
             var encrypted = ByteStreams.limit(rest, footerAt - bodyAt);
-            var body = unpacked(EncryptedBody.open(encrypted, segment, identities));
+            var body = decompressed(EncryptedBody.open(encrypted, segment, identities));
             return SegmentCursor.over(segment, EncryptedBody.key(body, segment), body, channel);
         } catch (IOException | RuntimeException e) {
             channel.close();
@@ -190,8 +190,8 @@ public final class SegmentFile {
         }
     }
 
-    private static DataInputStream unpacked(InputStream packed) throws IOException {
+    private static DataInputStream decompressed(InputStream compressed) throws IOException {
         return new DataInputStream(
-                new BufferedInputStream(new ZstdInputStream(packed), BUFFER_BYTES));
+                new BufferedInputStream(new ZstdInputStream(compressed), BUFFER_BYTES));
     }
 }

@@ -59,26 +59,26 @@ public final class SegmentFooter {
                 + 3 * ChainHash.BYTES
                 + 1
                 + Short.BYTES
-                + marks(segment).size() * (4 * Long.BYTES + Integer.BYTES)
-                + segment.seal().map(SegmentFooter::bytes).orElse(0)
+                + samples(segment).size() * (4 * Long.BYTES + Integer.BYTES)
+                + segment.encryption().map(SegmentFooter::bytes).orElse(0)
                 + 1
                 + segment.signer().encoded().length;
     }
 
-    private static int bytes(EncryptionHeader seal) {
-        int recipients = seal.recipients().stream().mapToInt(text -> 1 + text.length()).sum();
+    private static int bytes(EncryptionHeader encryption) {
+        int recipients = encryption.recipients().stream().mapToInt(text -> 1 + text.length()).sum();
         return Long.BYTES + ChainHash.BYTES + 1 + recipients;
     }
 
     /// Returns the samples as stored, which means masked for an encrypted segment.
-    private static List<HashKvSample> marks(Segment segment) {
-        return segment.seal().map(EncryptionHeader::marks).orElse(segment.marks());
+    private static List<HashKvSample> samples(Segment segment) {
+        return segment.encryption().map(EncryptionHeader::samples).orElse(segment.samples());
     }
 
     private static void put(Segment segment, long objectBytes, ByteBuffer buffer) {
         var name = segment.lineage().text().getBytes(US_ASCII);
         buffer.put(SegmentFormat.FOOTER_MAGIC)
-                .putShort((short) SegmentFormat.version(segment.seal().isPresent()))
+                .putShort((short) SegmentFormat.version(segment.encryption().isPresent()))
                 .put((byte) name.length)
                 .put(name)
                 .putLong(segment.first())
@@ -91,27 +91,27 @@ public final class SegmentFooter {
                 .putLong(SegmentFormat.micros(segment.notAfter()))
                 .put((byte) (segment.auth().enabled() ? 1 : 0))
                 .putLong(segment.auth().revision())
-                .putShort((short) marks(segment).size());
-        for (var mark : marks(segment)) {
-            buffer.putLong(mark.member().value())
-                    .putLong(mark.revision())
-                    .putLong(mark.compactRevision())
-                    .putInt(mark.hash())
-                    .putLong(SegmentFormat.micros(mark.at()));
+                .putShort((short) samples(segment).size());
+        for (var sample : samples(segment)) {
+            buffer.putLong(sample.member().value())
+                    .putLong(sample.revision())
+                    .putLong(sample.compactRevision())
+                    .putInt(sample.hash())
+                    .putLong(SegmentFormat.micros(sample.at()));
         }
         var signer = segment.signer().encoded();
         buffer.putLong(objectBytes)
                 .putLong(segment.bodyBytes())
                 .put(segment.contentSha256().bytes());
-        segment.seal().ifPresent(seal -> put(seal, buffer));
+        segment.encryption().ifPresent(encryption -> put(encryption, buffer));
         buffer.put((byte) signer.length).put(signer);
     }
 
-    private static void put(EncryptionHeader seal, ByteBuffer buffer) {
-        buffer.putLong(seal.chain())
-                .put(seal.beforeLast().bytes())
-                .put((byte) seal.recipients().size());
-        for (var recipient : seal.recipients()) {
+    private static void put(EncryptionHeader encryption, ByteBuffer buffer) {
+        buffer.putLong(encryption.chain())
+                .put(encryption.beforeLast().bytes())
+                .put((byte) encryption.recipients().size());
+        for (var recipient : encryption.recipients()) {
             buffer.put((byte) recipient.length()).put(recipient.getBytes(US_ASCII));
         }
     }
@@ -166,7 +166,7 @@ public final class SegmentFooter {
                 take(frame, SegmentFormat.FOOTER_MAGIC.length), SegmentFormat.FOOTER_MAGIC)) {
             throw corrupt("invalid footer magic");
         }
-        var sealed = sealed(Short.toUnsignedInt(frame.getShort()));
+        var encrypted = encrypted(Short.toUnsignedInt(frame.getShort()));
         var lineage =
                 new LineageId(new String(take(frame, Byte.toUnsignedInt(frame.get())), US_ASCII));
         long first = frame.getLong();
@@ -178,11 +178,14 @@ public final class SegmentFooter {
         var notBefore = SegmentFormat.time(frame.getLong());
         var notAfter = SegmentFormat.time(frame.getLong());
         var auth = new AuthState(frame.get() != 0, frame.getLong());
-        var marks = marks(frame);
+        var samples = samples(frame);
         long objectBytes = frame.getLong();
         long bodyBytes = frame.getLong();
         var content = ChainHash.of(take(frame, ChainHash.BYTES));
-        var seal = sealed ? Optional.of(seal(frame, marks)) : Optional.<EncryptionHeader>empty();
+        var encryption =
+                encrypted
+                        ? Optional.of(encryption(frame, samples))
+                        : Optional.<EncryptionHeader>empty();
         var signer = VerifyingKey.decode(take(frame, Byte.toUnsignedInt(frame.get())));
         if (first < 1 || last < first || events < last - first + 1 || leases < 0) {
             throw corrupt(
@@ -200,15 +203,15 @@ public final class SegmentFooter {
                 notBefore,
                 notAfter,
                 auth,
-                sealed ? List.of() : marks,
+                encrypted ? List.of() : samples,
                 objectBytes,
                 bodyBytes,
                 content,
-                seal,
+                encryption,
                 signer);
     }
 
-    private static EncryptionHeader seal(ByteBuffer frame, List<HashKvSample> marks)
+    private static EncryptionHeader encryption(ByteBuffer frame, List<HashKvSample> samples)
             throws SegmentException {
         long chain = frame.getLong();
         var beforeLast = ChainHash.of(take(frame, ChainHash.BYTES));
@@ -222,17 +225,17 @@ public final class SegmentFooter {
         for (int i = 0; i < count; i++) {
             recipients.add(new String(take(frame, Byte.toUnsignedInt(frame.get())), US_ASCII));
         }
-        return new EncryptionHeader(chain, beforeLast, marks, recipients);
+        return new EncryptionHeader(chain, beforeLast, samples, recipients);
     }
 
-    private static List<HashKvSample> marks(ByteBuffer frame) throws SegmentException {
+    private static List<HashKvSample> samples(ByteBuffer frame) throws SegmentException {
         int count = Short.toUnsignedInt(frame.getShort());
         if (count > SegmentFormat.SAMPLES_MAX) {
             throw corrupt("invalid sample count %d in the footer".formatted(count));
         }
-        var marks = new ArrayList<HashKvSample>();
+        var samples = new ArrayList<HashKvSample>();
         for (int i = 0; i < count; i++) {
-            marks.add(
+            samples.add(
                     new HashKvSample(
                             new MemberId(frame.getLong()),
                             frame.getLong(),
@@ -240,7 +243,7 @@ public final class SegmentFooter {
                             frame.getInt(),
                             SegmentFormat.time(frame.getLong())));
         }
-        return marks;
+        return samples;
     }
 
     private static void verify(byte[] frame, int signatureAt, VerifyingKey signer)
@@ -249,22 +252,22 @@ public final class SegmentFooter {
         var signature = Arrays.copyOfRange(frame, signatureAt, signatureAt + SIGNATURE_BYTES);
         if (!signer.verify(content, signature)) {
             throw new SegmentException(
-                    Kind.FORGED, "it does not match the footer and the public key");
+                    Kind.BAD_SIGNATURE, "it does not match the footer and the public key");
         }
     }
 
     /// Validates a format version and returns whether it denotes an encrypted segment.
-    static boolean sealed(int version) throws SegmentException {
-        if (version > SegmentFormat.SEALED) {
+    static boolean encrypted(int version) throws SegmentException {
+        if (version > SegmentFormat.ENCRYPTED) {
             throw new SegmentException(
                     Kind.TOO_NEW,
                     "written by a newer Quorate version (format %d; this version supports up to %d)"
-                            .formatted(version, SegmentFormat.SEALED));
+                            .formatted(version, SegmentFormat.ENCRYPTED));
         }
         if (version < 1) {
             throw corrupt("invalid format version " + version);
         }
-        return version == SegmentFormat.SEALED;
+        return version == SegmentFormat.ENCRYPTED;
     }
 
     private static byte[] take(ByteBuffer frame, int length) {

@@ -11,7 +11,7 @@ public final class SegmentFormat {
     static final int PLAIN = 1;
 
     /// The format version of encrypted segments, and the newest supported version.
-    static final int SEALED = 2;
+    static final int ENCRYPTED = 2;
 
     /// The header and footer are zstd skippable frames, which `zstd -d` ignores (RFC 8878, 3.1.2).
     static final int FRAME_MAGIC = 0x184D2A51;
@@ -44,8 +44,8 @@ public final class SegmentFormat {
 
     private SegmentFormat() {}
 
-    static int version(boolean sealed) {
-        return sealed ? SEALED : PLAIN;
+    static int version(boolean encrypted) {
+        return encrypted ? ENCRYPTED : PLAIN;
     }
 
     static byte eventTag(boolean deletion) {

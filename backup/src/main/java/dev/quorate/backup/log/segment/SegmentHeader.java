@@ -17,7 +17,7 @@ public record SegmentHeader(
         long last,
         ChainHash before,
         long objectBytes,
-        boolean sealed) {
+        boolean encrypted) {
     private static final int MAGIC_AT = SegmentFormat.FRAME_HEAD_BYTES;
 
     public byte[] encode() {
@@ -34,7 +34,7 @@ public record SegmentHeader(
         buffer.order(ByteOrder.LITTLE_ENDIAN).putInt(SegmentFormat.FRAME_MAGIC).putInt(content);
         buffer.order(ByteOrder.BIG_ENDIAN)
                 .put(SegmentFormat.HEADER_MAGIC)
-                .putShort((short) SegmentFormat.version(sealed))
+                .putShort((short) SegmentFormat.version(encrypted))
                 .putLong(objectBytes)
                 .putLong(first)
                 .putLong(last)
@@ -62,7 +62,7 @@ public record SegmentHeader(
                         0,
                         SegmentFormat.HEADER_MAGIC.length);
         if (!framed && !ours) {
-            throw new SegmentException(Kind.NO_SEGMENT, "the header magic is missing");
+            throw new SegmentException(Kind.NOT_A_SEGMENT, "the header magic is missing");
         }
         int content = buffer.getInt(Integer.BYTES);
         if (!framed || !ours || content < 0 || content > SegmentFormat.HEADER_BYTES_MAX) {
@@ -83,7 +83,7 @@ public record SegmentHeader(
         }
         frame.position(MAGIC_AT + SegmentFormat.HEADER_MAGIC.length);
         try {
-            var sealed = SegmentFooter.sealed(Short.toUnsignedInt(frame.getShort()));
+            var encrypted = SegmentFooter.encrypted(Short.toUnsignedInt(frame.getShort()));
             long objectBytes = frame.getLong();
             long first = frame.getLong();
             long last = frame.getLong();
@@ -100,7 +100,7 @@ public record SegmentHeader(
                     last,
                     ChainHash.of(before),
                     objectBytes,
-                    sealed);
+                    encrypted);
         } catch (BufferUnderflowException | IllegalArgumentException malformed) {
             throw new SegmentException(
                     Kind.CORRUPT, "malformed header: " + malformed.getMessage(), malformed);

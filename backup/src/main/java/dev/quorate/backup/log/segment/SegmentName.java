@@ -9,8 +9,8 @@ import java.util.regex.Pattern;
 /// of the object's SHA-256. The digest keeps two archivers from colliding on the same range. Names
 /// sort by revision.
 ///
-/// @param sealed whether the segment is encrypted
-public record SegmentName(long first, long last, String hash8, boolean sealed) {
+/// @param encrypted whether the segment is encrypted
+public record SegmentName(long first, long last, String hash8, boolean encrypted) {
     private static final Pattern FORM =
             Pattern.compile("(\\d{20})-(\\d{20})-([0-9a-f]{8})\\.qlog\\.zst(\\.age)?");
 
@@ -19,7 +19,7 @@ public record SegmentName(long first, long last, String hash8, boolean sealed) {
                 segment.first(),
                 segment.last(),
                 stored.sha256().substring(0, 8),
-                segment.seal().isPresent());
+                segment.encryption().isPresent());
     }
 
     public static Optional<SegmentName> parse(String text) {
@@ -41,6 +41,6 @@ public record SegmentName(long first, long last, String hash8, boolean sealed) {
 
     @Override
     public String toString() {
-        return "%020d-%020d-%s.qlog.zst%s".formatted(first, last, hash8, sealed ? ".age" : "");
+        return "%020d-%020d-%s.qlog.zst%s".formatted(first, last, hash8, encrypted ? ".age" : "");
     }
 }

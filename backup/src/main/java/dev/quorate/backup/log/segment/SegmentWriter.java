@@ -6,7 +6,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.github.luben.zstd.ZstdOutputStream;
 
-import dev.quorate.backup.log.segment.ActiveSegment.Surroundings;
+import dev.quorate.backup.log.segment.ActiveSegment.FooterData;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.io.DurableFiles;
@@ -41,12 +41,12 @@ final class SegmentWriter {
 
     private final Path directory;
     private final SigningKey key;
-    private final SegmentEncryption sealing;
+    private final SegmentEncryption encryption;
 
-    SegmentWriter(Path directory, SigningKey key, SegmentEncryption sealing) {
+    SegmentWriter(Path directory, SigningKey key, SegmentEncryption encryption) {
         this.directory = directory;
         this.key = key;
-        this.sealing = sealing;
+        this.encryption = encryption;
     }
 
     record Draft(
@@ -57,7 +57,7 @@ final class SegmentWriter {
             List<LeaseGrant> leases,
             Instant notBefore,
             Instant notAfter,
-            Surroundings around) {
+            FooterData footerData) {
         /// Combines this draft with the one that follows it.
         Draft and(Draft next) {
             var newest = new LinkedHashMap<Long, LeaseGrant>();
@@ -71,7 +71,7 @@ final class SegmentWriter {
                     List.copyOf(newest.values()),
                     notBefore,
                     next.notAfter,
-                    around.and(next.around));
+                    footerData.and(next.footerData));
         }
     }
 
@@ -80,8 +80,8 @@ final class SegmentWriter {
     /// @param read updated with the bytes read from the buffer
     /// @param expected the expected value of `read`; empty if these bytes are read for the first
     ///   time
-    LocalSegment seal(
-            FileChannel tail, long from, long to, Draft draft, CRC32C read, OptionalLong expected)
+    LocalSegment write(
+            FileChannel source, long from, long to, Draft draft, CRC32C read, OptionalLong expected)
             throws IOException {
         var partial = directory.resolve(UUID.randomUUID() + ".partial");
 
@@ -90,7 +90,7 @@ final class SegmentWriter {
                         partial, Set.of(CREATE_NEW, READ, WRITE), DurableFiles.OWNER_FILE)) {
             int headerBytes = header(draft, 0).encode().length;
             file.position(headerBytes);
-            long bodyBytes = writeBody(tail, from, to, draft.leases(), file, read);
+            long bodyBytes = writeBody(source, from, to, draft.leases(), file, read);
             if (expected.isPresent() && expected.getAsLong() != read.getValue()) {
                 throw new IOException(
                         "checksum mismatch in the local segment buffer: the disk returned different"
@@ -120,7 +120,7 @@ final class SegmentWriter {
                 draft.after().revision(),
                 draft.before().hash(),
                 objectBytes,
-                sealing.any());
+                encryption.enabled());
     }
 
     private Segment segment(Draft draft, long bodyBytes) {
@@ -134,30 +134,30 @@ final class SegmentWriter {
                 draft.leases().size(),
                 draft.notBefore(),
                 draft.notAfter(),
-                draft.around().auth(),
-                sealing.any() ? List.of() : draft.around().marks(),
+                draft.footerData().auth(),
+                encryption.enabled() ? List.of() : draft.footerData().samples(),
                 0,
                 bodyBytes,
                 draft.before().hash(),
-                sealing.any() ? Optional.of(encryptionHeader(draft)) : Optional.empty(),
+                encryption.enabled() ? Optional.of(encryptionHeader(draft)) : Optional.empty(),
                 key.verifyingKey());
     }
 
     private EncryptionHeader encryptionHeader(Draft draft) {
         return new EncryptionHeader(
-                sealing.key().id(),
+                encryption.key().id(),
                 draft.beforeLast(),
-                draft.around().marks().stream()
-                        .map(mark -> EncryptionHeader.masked(mark, sealing.key()))
+                draft.footerData().samples().stream()
+                        .map(sample -> EncryptionHeader.masked(sample, encryption.key()))
                         .toList(),
-                sealing.recipients().texts().stream()
+                encryption.recipients().texts().stream()
                         .limit(EncryptionHeader.RECIPIENTS_MAX)
                         .toList());
     }
 
     /// @return the uncompressed size of the body
     private long writeBody(
-            FileChannel tail,
+            FileChannel source,
             long from,
             long to,
             List<LeaseGrant> leases,
@@ -167,34 +167,34 @@ final class SegmentWriter {
         try (var out =
                 new BufferedOutputStream(
                         new Unclosed(Channels.newOutputStream(file)), BUFFER_BYTES)) {
-            if (!sealing.any()) {
-                return pack(tail, from, to, leases, out, sum);
+            if (!encryption.enabled()) {
+                return compress(source, from, to, leases, out, sum);
             }
-            try (var sealed = sealing.recipients().seal(out)) {
-                return pack(tail, from, to, leases, sealed, sum);
+            try (var encrypted = encryption.recipients().encrypt(out)) {
+                return compress(source, from, to, leases, encrypted, sum);
             }
         }
     }
 
-    private long pack(
-            FileChannel tail,
+    private long compress(
+            FileChannel source,
             long from,
             long to,
             List<LeaseGrant> leases,
             OutputStream out,
             CRC32C sum)
             throws IOException {
-        try (var packed = new ZstdOutputStream(new Unclosed(out), COMPRESSION_LEVEL)) {
-            packed.setChecksum(true);
-            var body = new DataOutputStream(new BufferedOutputStream(packed, BUFFER_BYTES));
-            if (sealing.any()) {
+        try (var compressed = new ZstdOutputStream(new Unclosed(out), COMPRESSION_LEVEL)) {
+            compressed.setChecksum(true);
+            var body = new DataOutputStream(new BufferedOutputStream(compressed, BUFFER_BYTES));
+            if (encryption.enabled()) {
                 body.writeByte(SegmentFormat.CHAIN_KEY);
-                body.write(sealing.key().bytes());
+                body.write(encryption.key().bytes());
             }
             var buffer = ByteBuffer.allocate(BUFFER_BYTES);
             for (long at = from; at < to; ) {
                 buffer.clear().limit((int) Math.min(buffer.capacity(), to - at));
-                int read = tail.read(buffer, at);
+                int read = source.read(buffer, at);
                 if (read < 0) {
                     throw new IOException(
                             "segment buffer was truncated while the segment was being written");
@@ -211,7 +211,7 @@ final class SegmentWriter {
             }
             body.writeByte(SegmentFormat.BODY_END);
             body.flush();
-            return (sealing.any() ? 1 + ChainKey.BYTES : 0)
+            return (encryption.enabled() ? 1 + ChainKey.BYTES : 0)
                     + (to - from)
                     + leases.size() * (1L + 3 * Long.BYTES)
                     + 1;

@@ -46,9 +46,9 @@ public final class BoltBuckets {
     }
 
     /// Marks the freelist's own pages as visited, if there is a freelist.
-    public void reachFreelist(OffHeapBitSet reached) throws SnapshotException {
+    public void markFreelist(OffHeapBitSet reached) throws SnapshotException {
         if (meta.hasFreelist()) {
-            new Freelist(bytes, meta).reach(reached);
+            new Freelist(bytes, meta).markPages(reached);
         }
     }
 

@@ -27,10 +27,10 @@ public record BoltFile(
 
     private static final int SHOWN_BYTES = 8;
 
-    public static BoltFile recognise(FileBytes bytes) throws SnapshotException {
+    public static BoltFile read(FileBytes bytes) throws SnapshotException {
         long firstPage = firstMetaProbe(bytes);
         var meta = newestMeta(bytes, firstPage);
-        var contradiction = meta.contradiction();
+        var contradiction = meta.invalidField();
         if (contradiction.isPresent()) {
             throw new SnapshotException(
                     Kind.META_INVALID,
@@ -94,7 +94,7 @@ public record BoltFile(
             long offset = page * meta.pageBytes();
             var problem = MetaPage.problem(bytes, offset);
             if (problem.isEmpty()) {
-                problem = MetaPage.read(bytes, offset).contradiction();
+                problem = MetaPage.read(bytes, offset).invalidField();
             }
             if (problem.isEmpty()) {
                 problem = MetaPage.read(bytes, offset).headerProblem(bytes, page);

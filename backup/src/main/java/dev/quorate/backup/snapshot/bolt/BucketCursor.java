@@ -34,7 +34,7 @@ public final class BucketCursor {
             }
             return true;
         } catch (InternalError e) {
-            throw FileBytes.cut(e);
+            throw FileBytes.truncated(e);
         }
     }
 
@@ -56,7 +56,7 @@ public final class BucketCursor {
         try {
             return bytes.copy(offset, Math.toIntExact(length));
         } catch (InternalError e) {
-            throw FileBytes.cut(e);
+            throw FileBytes.truncated(e);
         }
     }
 }

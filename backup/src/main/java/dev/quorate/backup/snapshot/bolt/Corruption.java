@@ -7,7 +7,7 @@ package dev.quorate.backup.snapshot.bolt;
 public record Corruption(Kind kind, long offset, String detail) {
 
     /// The broad category of a finding.
-    public enum Nature {
+    public enum Category {
         /// The end of the file is missing. Reading the same snapshot again may succeed.
         TRUNCATED,
         /// The content is invalid.
@@ -22,43 +22,43 @@ public record Corruption(Kind kind, long offset, String detail) {
 
     /// The specific kinds of finding.
     public enum Kind {
-        NOT_A_REGULAR_FILE(Nature.FOREIGN),
-        NOT_A_SNAPSHOT(Nature.FOREIGN),
-        BIG_ENDIAN(Nature.UNSUPPORTED),
-        FORMAT_UNSUPPORTED(Nature.UNSUPPORTED),
-        MEMORY_EXHAUSTED(Nature.UNSUPPORTED),
-        EMPTY(Nature.TRUNCATED),
-        TRUNCATED(Nature.TRUNCATED),
-        TRAILER_MISSING(Nature.TRUNCATED),
-        TRAILER_MISMATCH(Nature.CORRUPT),
-        TRAILING_BYTES(Nature.CORRUPT),
-        META_INVALID(Nature.CORRUPT),
-        PAGE_OUT_OF_RANGE(Nature.CORRUPT),
-        PAGE_HEADER_INVALID(Nature.CORRUPT),
-        PAGE_REACHED_TWICE(Nature.CORRUPT),
-        PAGE_LOST(Nature.CORRUPT),
-        FREELIST_INVALID(Nature.CORRUPT),
-        ELEMENT_OUT_OF_RANGE(Nature.CORRUPT),
-        KEYS_OUT_OF_ORDER(Nature.CORRUPT),
-        TREE_TOO_DEEP(Nature.CORRUPT),
-        BUCKET_INVALID(Nature.CORRUPT),
-        BUCKET_MISSING(Nature.CORRUPT),
-        REVISION_KEY_INVALID(Nature.CORRUPT),
-        REVISIONS_OUT_OF_ORDER(Nature.CORRUPT),
-        KEY_VALUE_INVALID(Nature.CORRUPT),
-        RECORD_INVALID(Nature.CORRUPT),
+        NOT_A_REGULAR_FILE(Category.FOREIGN),
+        NOT_A_SNAPSHOT(Category.FOREIGN),
+        BIG_ENDIAN(Category.UNSUPPORTED),
+        FORMAT_UNSUPPORTED(Category.UNSUPPORTED),
+        MEMORY_EXHAUSTED(Category.UNSUPPORTED),
+        EMPTY(Category.TRUNCATED),
+        TRUNCATED(Category.TRUNCATED),
+        TRAILER_MISSING(Category.TRUNCATED),
+        TRAILER_MISMATCH(Category.CORRUPT),
+        TRAILING_BYTES(Category.CORRUPT),
+        META_INVALID(Category.CORRUPT),
+        PAGE_OUT_OF_RANGE(Category.CORRUPT),
+        PAGE_HEADER_INVALID(Category.CORRUPT),
+        PAGE_REACHED_TWICE(Category.CORRUPT),
+        PAGE_LOST(Category.CORRUPT),
+        FREELIST_INVALID(Category.CORRUPT),
+        ELEMENT_OUT_OF_RANGE(Category.CORRUPT),
+        KEYS_OUT_OF_ORDER(Category.CORRUPT),
+        TREE_TOO_DEEP(Category.CORRUPT),
+        BUCKET_INVALID(Category.CORRUPT),
+        BUCKET_MISSING(Category.CORRUPT),
+        REVISION_KEY_INVALID(Category.CORRUPT),
+        REVISIONS_OUT_OF_ORDER(Category.CORRUPT),
+        KEY_VALUE_INVALID(Category.CORRUPT),
+        RECORD_INVALID(Category.CORRUPT),
         /// A key's versions are inconsistent with each other. etcd still starts from such a file.
-        HISTORY_INCONSISTENT(Nature.CORRUPT),
-        CHANGED_WHILE_READ(Nature.UNSTABLE);
+        HISTORY_INCONSISTENT(Category.CORRUPT),
+        CHANGED_WHILE_READ(Category.UNSTABLE);
 
-        private final Nature nature;
+        private final Category category;
 
-        Kind(Nature nature) {
-            this.nature = nature;
+        Kind(Category category) {
+            this.category = category;
         }
 
-        public Nature nature() {
-            return nature;
+        public Category category() {
+            return category;
         }
     }
 

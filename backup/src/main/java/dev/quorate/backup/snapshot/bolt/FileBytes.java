@@ -26,7 +26,7 @@ public final class FileBytes {
 
     private final MemorySegment segment;
 
-    /// Write-only. Prevents the JIT compiler from eliminating the reads in [#fetch].
+    /// Write-only. Prevents the JIT compiler from eliminating the reads in [#prefetch].
     long fetched;
 
     public FileBytes(MemorySegment segment) {
@@ -63,7 +63,7 @@ public final class FileBytes {
 
     /// Prefetches a range into the CPU cache, so that later scattered reads do not each wait for
     /// memory.
-    void fetch(long from, long to) {
+    void prefetch(long from, long to) {
         long sum = 0;
         for (long at = from; at + Long.BYTES <= to; at += CACHE_LINE_BYTES) {
             sum ^= longAt(at);
@@ -114,7 +114,7 @@ public final class FileBytes {
     /// [SnapshotException].
     ///
     /// @throws InternalError the given error, if it has another cause
-    public static SnapshotException cut(InternalError error) {
+    public static SnapshotException truncated(InternalError error) {
         var message = error.getMessage();
         if (message == null || !message.contains("unsafe memory access")) {
             throw error;

@@ -23,7 +23,7 @@ final class Freelist {
     }
 
     /// Marks the list's own pages as visited.
-    void reach(OffHeapBitSet reached) throws SnapshotException {
+    void markPages(OffHeapBitSet reached) throws SnapshotException {
         long page = meta.freelistPage();
         long offset = page * meta.pageBytes();
         long overflow = bytes.unsignedInt(offset + PAGE_OVERFLOW);

@@ -45,7 +45,7 @@ public final class LeafPage {
                     "a table of %d elements does not fit in %d bytes"
                             .formatted(count, end - offset));
         }
-        bytes.fetch(offset, Math.min(end, offset + FETCHED_BYTES_MAX));
+        bytes.prefetch(offset, Math.min(end, offset + FETCHED_BYTES_MAX));
         long previousEnd = dataStart;
         long previousKey = 0;
         long previousLength = 0;

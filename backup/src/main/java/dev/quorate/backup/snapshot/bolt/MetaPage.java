@@ -77,7 +77,7 @@ public record MetaPage(
 
     /// Checks for invalid fields that a valid checksum does not rule out. bbolt trusts them and
     /// would fail later.
-    Optional<String> contradiction() {
+    Optional<String> invalidField() {
         if (pageBytes < PAGE_BYTES_MIN
                 || pageBytes > PAGE_BYTES_MAX
                 || Long.bitCount(pageBytes) != 1) {

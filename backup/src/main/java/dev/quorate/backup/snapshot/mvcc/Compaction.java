@@ -28,7 +28,7 @@ public record Compaction(long revision, TombstoneRule tombstoneRule, boolean bum
     ///
     /// @param number the entry's position in the history, from 1
     /// @param newest the positions of each key's newest put up to the compaction
-    public boolean leaves(Entry entry, long number, OffHeapBitSet newest) {
+    public boolean keeps(Entry entry, long number, OffHeapBitSet newest) {
         return entry.main() > revision
                 || newest.contains(number)
                 || (entry.tombstone()

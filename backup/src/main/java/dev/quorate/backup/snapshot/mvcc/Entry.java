@@ -63,7 +63,7 @@ public abstract sealed class Entry permits EntryCursor, EventEntry {
 
     /// Returns the `mvccpb.KeyValue` as etcd encoded it.
     public byte[] encodedKeyValue() throws SnapshotException {
-        long start = dataOffset() + nameLength();
+        long start = dataOffset() + revisionKeyLength();
         return copy(start, dataEnd() - start);
     }
 
@@ -73,7 +73,7 @@ public abstract sealed class Entry permits EntryCursor, EventEntry {
     public abstract FileBytes bytes();
 
     /// Returns whether the next entry overwrites these bytes.
-    abstract boolean passing();
+    abstract boolean isBufferReused();
 
     /// Returns the start of the revision key.
     public abstract long dataOffset();
@@ -81,7 +81,7 @@ public abstract sealed class Entry permits EntryCursor, EventEntry {
     /// Returns the end of the encoded `KeyValue`.
     public abstract long dataEnd();
 
-    public int nameLength() {
+    public int revisionKeyLength() {
         return tombstone() ? TOMBSTONE_BYTES : REVISION_BYTES;
     }
 
@@ -98,7 +98,7 @@ public abstract sealed class Entry permits EntryCursor, EventEntry {
         try {
             return bytes().copy(offset, Math.toIntExact(length));
         } catch (InternalError e) {
-            throw FileBytes.cut(e);
+            throw FileBytes.truncated(e);
         }
     }
 }

@@ -49,19 +49,19 @@ public final class EntryCursor extends Entry {
     /// Advances to the next entry, if there is one.
     public boolean next() throws SnapshotException {
         try {
-            if (!nextName()) {
+            if (!nextRevisionKey()) {
                 return false;
             }
             readKeyValue();
             return true;
         } catch (InternalError e) {
-            throw FileBytes.cut(e);
+            throw FileBytes.truncated(e);
         }
     }
 
     /// Advances without decoding the `KeyValue`, for callers that have already validated it. The
     /// key and value accessors are not valid afterward.
-    public boolean nextName() throws SnapshotException {
+    public boolean nextRevisionKey() throws SnapshotException {
         index++;
         while (index >= leaf.count()) {
             if (!tree.next()) {
@@ -102,7 +102,7 @@ public final class EntryCursor extends Entry {
     }
 
     @Override
-    boolean passing() {
+    boolean isBufferReused() {
         return false;
     }
 
@@ -172,7 +172,7 @@ public final class EntryCursor extends Entry {
 
     private void readKeyValue() throws SnapshotException {
         fields.read(encodedOffset, encodedLength);
-        if (tombstone ? !fields.onlyKey() : encodedLength > 0 && !fields.soundPut(main)) {
+        if (tombstone ? !fields.onlyKey() : encodedLength > 0 && !fields.isValidPut(main)) {
             throw new SnapshotException(
                     Kind.KEY_VALUE_INVALID,
                     encodedOffset,

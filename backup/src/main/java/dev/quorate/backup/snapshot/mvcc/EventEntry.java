@@ -44,7 +44,7 @@ final class EventEntry extends Entry implements AutoCloseable {
         main = event.revision();
         sub = event.sub();
         tombstone = event.kind() == Event.Kind.DELETE;
-        int name = nameLength();
+        int name = revisionKeyLength();
         if (encoded.byteSize() > EVENT_BYTES_MAX) {
             throw invalid("too large (%d bytes)".formatted(encoded.byteSize()));
         }
@@ -64,7 +64,7 @@ final class EventEntry extends Entry implements AutoCloseable {
         }
         if (tombstone) {
             keepOnlyTheKey();
-        } else if (!fields.soundPut(main)) {
+        } else if (!fields.isValidPut(main)) {
             throw invalid(fields.toString());
         }
     }
@@ -78,7 +78,7 @@ final class EventEntry extends Entry implements AutoCloseable {
             throw invalid(fields.toString());
         }
         var key = bytes.copy(fields.keyOffset, (int) fields.keyLength);
-        long at = nameLength();
+        long at = revisionKeyLength();
         memory.set(ValueLayout.JAVA_BYTE, at++, (byte) FIELD_KEY);
         int rest = key.length;
         for (; rest >= 0x80; rest >>>= 7) {
@@ -115,7 +115,7 @@ final class EventEntry extends Entry implements AutoCloseable {
     }
 
     @Override
-    boolean passing() {
+    boolean isBufferReused() {
         return true;
     }
 

@@ -15,7 +15,7 @@ public sealed interface HashKv {
             implements HashKv {
 
         /// Returns whether a member's hash for the same revisions matches.
-        public boolean agreesWith(int answer) {
+        public boolean matches(int answer) {
             return answer == value || answer == valueOfCompaction;
         }
     }

@@ -22,7 +22,7 @@ public final class HashKvReader {
     ///
     /// @param lastRevision the history's last revision
     /// @param compacted the revision up to which the history may be incomplete, or -1
-    public HashKv answer(long revision, long compactRevision, long lastRevision, long compacted)
+    public HashKv compute(long revision, long compactRevision, long lastRevision, long compacted)
             throws IOException, InterruptedException {
         if (revision < 0 || revision > lastRevision) {
             return new HashKv.NotComparable(

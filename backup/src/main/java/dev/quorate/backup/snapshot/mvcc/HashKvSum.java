@@ -29,7 +29,7 @@ public final class HashKvSum {
         if (included(entry)) {
             checksum.add(entry.bytes(), entry.dataOffset(), entry.dataEnd());
         }
-        if (entry.passing()) {
+        if (entry.isBufferReused()) {
             checksum.flush();
         }
     }

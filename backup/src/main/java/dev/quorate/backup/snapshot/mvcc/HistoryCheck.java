@@ -2,7 +2,7 @@ package dev.quorate.backup.snapshot.mvcc;
 
 import dev.quorate.backup.snapshot.bolt.Corruption;
 import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
-import dev.quorate.backup.snapshot.mvcc.KeyIndex.Before;
+import dev.quorate.backup.snapshot.mvcc.KeyIndex.PreviousState;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +31,7 @@ public final class HistoryCheck implements KeyIndex.Observer {
         this.compactRevision = compactRevision;
     }
 
-    public void note(int place, EntryCursor entry) {
+    public void add(int place, EntryCursor entry) {
         mains[place] = entry.main();
         subs[place] = entry.sub();
         versions[place] = entry.version();
@@ -42,11 +42,11 @@ public final class HistoryCheck implements KeyIndex.Observer {
     }
 
     @Override
-    public void found(int place, Before before) {
+    public void found(int place, PreviousState before) {
         if (skipped[place]) {
             return;
         }
-        boolean wasLive = before == Before.LIVE;
+        boolean wasLive = before == PreviousState.LIVE;
         boolean first = versions[place] == 1;
         boolean creates = created[place] == mains[place];
         boolean follows = tombstones[place] ? wasLive : first != wasLive && first == creates;

@@ -19,7 +19,7 @@ import java.lang.foreign.ValueLayout;
 public final class KeyIndex implements AutoCloseable {
 
     /// A key's state before an entry was recorded.
-    enum Before {
+    enum PreviousState {
         UNKNOWN,
         LIVE,
         DELETED
@@ -27,8 +27,8 @@ public final class KeyIndex implements AutoCloseable {
 
     /// Receives each key's previous state.
     interface Observer {
-        /// @param place the entry's position in its batch, below [#BATCH]
-        void found(int place, Before before);
+        /// @param batchPosition the entry's position in its batch, below [#BATCH]
+        void found(int batchPosition, PreviousState before);
     }
 
     private static final int ORDINAL_BITS = 44;
@@ -87,18 +87,18 @@ public final class KeyIndex implements AutoCloseable {
         }
         waiting++;
         if (waiting == BATCH) {
-            settle();
+            flush();
         }
     }
 
     /// Returns the batch position of the next entry.
-    public int place() {
+    public int batchPosition() {
         return waiting;
     }
 
     /// Processes the pending batch. All slots are prefetched first, so that their cache misses
     /// overlap.
-    public void settle() throws SnapshotException {
+    public void flush() throws SnapshotException {
         for (int i = 0; i < waiting; i++) {
             touched ^= content(hashes[i] & mask);
         }
@@ -108,12 +108,12 @@ public final class KeyIndex implements AutoCloseable {
         waiting = 0;
     }
 
-    private Before put(long hash, long content) throws SnapshotException {
+    private PreviousState put(long hash, long content) throws SnapshotException {
         long slot = find(hash, content);
         long found = content(slot);
-        var before = Before.UNKNOWN;
+        var before = PreviousState.UNKNOWN;
         if (found != 0) {
-            before = (found & TOMBSTONE_BIT) == 0 ? Before.LIVE : Before.DELETED;
+            before = (found & TOMBSTONE_BIT) == 0 ? PreviousState.LIVE : PreviousState.DELETED;
         }
         set(slot, hash, content);
         count((content & TOMBSTONE_BIT) != 0, before);
@@ -122,7 +122,7 @@ public final class KeyIndex implements AutoCloseable {
 
     /// Returns the positions of the puts that are the newest entry of their key.
     public OffHeapBitSet newestPuts(Arena forSet) throws SnapshotException {
-        settle();
+        flush();
         var newest = new OffHeapBitSet(forSet, records + 1);
         for (long i = 0; i <= mask; i++) {
             long content = content(i);
@@ -134,7 +134,7 @@ public final class KeyIndex implements AutoCloseable {
     }
 
     /// Returns the number of keys whose newest entry is a put, including the empty key of a bump
-    /// marker. Like [#readable], it requires [#settle] first.
+    /// marker. Like [#readable], it requires [#flush] first.
     public long live() {
         return live;
     }
@@ -149,12 +149,12 @@ public final class KeyIndex implements AutoCloseable {
         arena.close();
     }
 
-    private void count(boolean tombstone, Before before) throws SnapshotException {
-        boolean wasLive = before == Before.LIVE;
+    private void count(boolean tombstone, PreviousState before) throws SnapshotException {
+        boolean wasLive = before == PreviousState.LIVE;
         if (wasLive == tombstone) {
             live += wasLive ? -1 : 1;
         }
-        if (before == Before.UNKNOWN) {
+        if (before == PreviousState.UNKNOWN) {
             keys++;
             if (keys > mask - mask / 4) {
                 grow();

@@ -54,7 +54,7 @@ final class KeyValueFields {
     }
 
     /// Returns whether the fields are valid for a put at a revision.
-    boolean soundPut(long main) {
+    boolean isValidPut(long main) {
         return keyLength > 0
                 && modRevision == main
                 && createRevision > 0

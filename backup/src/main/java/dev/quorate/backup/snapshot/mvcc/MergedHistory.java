@@ -55,7 +55,7 @@ public record MergedHistory(EntryHistory base, long baseRevision, EventSource ev
                         : event.revision() == main + 1 && event.sub() == 0;
         if (!follows) {
             throw new RebuildException(
-                    Reason.EVENTS_HOLE,
+                    Reason.EVENTS_GAP,
                     "revision %d.%d follows %s: events are missing or out of order"
                             .formatted(
                                     event.revision(),

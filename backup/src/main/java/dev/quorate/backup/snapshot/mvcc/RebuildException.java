@@ -12,13 +12,13 @@ public final class RebuildException extends IOException {
         /// The events end before the requested revision.
         EVENTS_END,
         /// A revision, or part of one, is missing from the events.
-        EVENTS_HOLE,
+        EVENTS_GAP,
         /// An event is not one that etcd could produce.
         EVENT_INVALID,
         /// The requested compaction is older than the base's, or newer than the requested revision.
         COMPACTION_OUT_OF_RANGE,
         /// The written file failed verification.
-        OUTPUT_UNSOUND
+        OUTPUT_CORRUPT
     }
 
     private final Reason reason;

@@ -14,7 +14,7 @@ public interface LeaseTtls {
 
     /// Returns the leases that existed at the end of the history, with or without keys. Their TTLs
     /// override those in older records.
-    default LongStream living() {
+    default LongStream liveLeases() {
         return LongStream.empty();
     }
 }

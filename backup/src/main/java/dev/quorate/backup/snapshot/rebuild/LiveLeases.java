@@ -41,7 +41,7 @@ final class LiveLeases implements AutoCloseable {
     /// Returns the leases that have no record in a file, or only one from an earlier grant, in
     /// etcd's storage order.
     long[] missingIn(StateReader file, LeaseTtls known) throws SnapshotException {
-        long[] living = known.living().sorted().toArray();
+        long[] living = known.liveLeases().sorted().toArray();
         try (var missing = new LongTable()) {
             for (long lease : living) {
                 missing.put(spread(lease), lease);

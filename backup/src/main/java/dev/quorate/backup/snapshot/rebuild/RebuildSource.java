@@ -67,7 +67,7 @@ final class RebuildSource {
         requireReachable();
         return reading(() ->
                 new HashKvReader(history, seed())
-                        .answer(
+                        .compute(
                                 at == 0 ? revision : at,
                                 compact,
                                 revision,
@@ -159,7 +159,7 @@ final class RebuildSource {
         try {
             return work.run();
         } catch (InternalError e) {
-            throw FileBytes.cut(e);
+            throw FileBytes.truncated(e);
         }
     }
 

@@ -64,15 +64,15 @@ final class RebuildWriter {
             throws IOException, InterruptedException {
         try (var written = SnapshotFile.open(file)) {
             return switch (written.verify(TrailerRule.OPTIONAL)) {
-                case SnapshotVerdict.Sound(var report) -> {
+                case SnapshotVerdict.Intact(var report) -> {
                     requireEqual("entry count", entries, report.entries());
                     requireEqual("revision", revisionAfter(), report.revision());
                     requireEqual("compact revision", compactedAt(), report.compactRevision());
                     yield report;
                 }
-                case SnapshotVerdict.Unsound(var findings) ->
+                case SnapshotVerdict.Corrupt(var findings) ->
                         throw new RebuildException(
-                                Reason.OUTPUT_UNSOUND,
+                                Reason.OUTPUT_CORRUPT,
                                 "the rebuilt snapshot failed verification: " + findings.getFirst());
             };
         }
@@ -92,7 +92,7 @@ final class RebuildWriter {
             throws RebuildException {
         if (expected != found) {
             throw new RebuildException(
-                    Reason.OUTPUT_UNSOUND,
+                    Reason.OUTPUT_CORRUPT,
                     "the rebuilt snapshot failed verification: %s is %d, expected %d"
                             .formatted(what, found, expected));
         }

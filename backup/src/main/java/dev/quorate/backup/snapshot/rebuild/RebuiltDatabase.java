@@ -101,7 +101,7 @@ final class RebuiltDatabase {
                 .forEachUpTo(
                         source.revision(),
                         entry -> {
-                            if (compaction.leaves(entry, ++number[0], newest)) {
+                            if (compaction.keeps(entry, ++number[0], newest)) {
                                 write(entry, tree, live);
                             }
                         });
@@ -113,7 +113,7 @@ final class RebuiltDatabase {
 
     private void write(Entry entry, TreeWriter tree, LiveLeases live) throws IOException {
         long start = entry.dataOffset();
-        int nameLength = entry.nameLength();
+        int nameLength = entry.revisionKeyLength();
         tree.add(entry.bytes(), start, nameLength, entry.dataEnd() - start - nameLength);
         live.add(entry);
         if (compaction.bumped()) {

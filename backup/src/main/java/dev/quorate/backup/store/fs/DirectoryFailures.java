@@ -59,7 +59,7 @@ final class DirectoryFailures {
     }
 
     /// Returns whether a path leads through a file, as `a/b` does if `a` is an object.
-    static boolean belowAFile(IOException e) {
+    static boolean isNotADirectory(IOException e) {
         return reason(e).contains("Not a directory");
     }
 
@@ -91,7 +91,7 @@ final class DirectoryFailures {
                 null);
     }
 
-    static OperatorException inTheWay(Path path, String what) {
+    static OperatorException unexpectedFile(Path path, String what) {
         return failure(
                 ErrorCode.STORE_FOREIGN_FILE,
                 "%s in the backup store is %s".formatted(path, what),

@@ -69,7 +69,7 @@ public final class DirectoryFiles {
         for (var segment : key.text().split("/", -1)) {
             path = path.resolve(segment);
             if (Files.isSymbolicLink(path)) {
-                throw DirectoryFailures.inTheWay(
+                throw DirectoryFailures.unexpectedFile(
                         path, "a symbolic link, which Quorate does not follow");
             }
         }
@@ -110,7 +110,7 @@ public final class DirectoryFiles {
             DurableFiles.syncParent(directory);
         } catch (FileAlreadyExistsException _) {
             if (!Files.isDirectory(directory, NOFOLLOW_LINKS)) {
-                throw DirectoryFailures.inTheWay(directory, "not a directory");
+                throw DirectoryFailures.unexpectedFile(directory, "not a directory");
             }
         }
     }

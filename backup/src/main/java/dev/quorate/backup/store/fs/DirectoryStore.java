@@ -8,7 +8,7 @@ import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.PutResult;
-import dev.quorate.backup.store.PutResult.AlreadyThere;
+import dev.quorate.backup.store.PutResult.AlreadyExists;
 import dev.quorate.backup.store.PutResult.Stored;
 import dev.quorate.backup.store.StoreCapabilities;
 import dev.quorate.backup.store.StoreSettings;
@@ -103,7 +103,7 @@ public final class DirectoryStore implements BackupStore {
                 throw DirectoryFailures.of(e, root);
             }
         }
-        throw DirectoryFailures.inTheWay(
+        throw DirectoryFailures.unexpectedFile(
                 files.locate(key), "repeatedly being deleted by another process");
     }
 
@@ -116,11 +116,11 @@ public final class DirectoryStore implements BackupStore {
             return Optional.empty();
         }
         if (existing.get().bytes() != digest.bytes()) {
-            return Optional.of(new AlreadyThere(existing.get()));
+            return Optional.of(new AlreadyExists(existing.get()));
         }
         try (var in = open(key, 0)) {
             if (!ContentDigest.of(in).equals(digest)) {
-                return Optional.of(new AlreadyThere(existing.get()));
+                return Optional.of(new AlreadyExists(existing.get()));
             }
             // Its writer may have crashed before syncing the directory.
             DurableFiles.syncParent(target);
@@ -173,13 +173,13 @@ public final class DirectoryStore implements BackupStore {
         try {
             var attributes = Files.readAttributes(path, BasicFileAttributes.class, NOFOLLOW_LINKS);
             if (!attributes.isRegularFile()) {
-                throw DirectoryFailures.inTheWay(path, "not a regular file");
+                throw DirectoryFailures.unexpectedFile(path, "not a regular file");
             }
             return Optional.of(DirectoryListing.stored(key, attributes));
         } catch (NoSuchFileException _) {
             return Optional.empty();
         } catch (IOException e) {
-            if (DirectoryFailures.belowAFile(e)) {
+            if (DirectoryFailures.isNotADirectory(e)) {
                 return Optional.empty();
             }
             throw DirectoryFailures.of(e, root);
@@ -208,7 +208,7 @@ public final class DirectoryStore implements BackupStore {
 
     @Override
     public StoreCapabilities capabilities() {
-        return StoreCapabilities.OF_A_DIRECTORY;
+        return StoreCapabilities.DIRECTORY;
     }
 
     @Override

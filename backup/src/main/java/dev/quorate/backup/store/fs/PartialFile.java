@@ -97,7 +97,7 @@ final class PartialFile implements AutoCloseable {
     /// @throws NoSuchFileException if the directory does not exist
     void replace(Path target) throws IOException {
         if (Files.isDirectory(target, NOFOLLOW_LINKS)) {
-            throw DirectoryFailures.inTheWay(target, "a directory, not a file");
+            throw DirectoryFailures.unexpectedFile(target, "a directory, not a file");
         }
         Files.move(path, target, StandardCopyOption.ATOMIC_MOVE);
     }

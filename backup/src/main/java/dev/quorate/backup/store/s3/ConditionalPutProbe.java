@@ -69,8 +69,8 @@ final class ConditionalPutProbe {
         lock.lock();
         try {
             return new StoreCapabilities(
-                    put.orElse(ConditionalWrites.HONOURED),
-                    multipart.orElse(ConditionalWrites.HONOURED));
+                    put.orElse(ConditionalWrites.HONORED),
+                    multipart.orElse(ConditionalWrites.HONORED));
         } finally {
             lock.unlock();
         }
@@ -124,7 +124,7 @@ final class ConditionalPutProbe {
     private static ConditionalWrites classify(WriteOutcome outcome) {
         return switch (outcome) {
             case WRITTEN, GONE -> ConditionalWrites.IGNORED;
-            case EXISTS, CONFLICT -> ConditionalWrites.HONOURED;
+            case EXISTS, CONFLICT -> ConditionalWrites.HONORED;
             case UNSUPPORTED -> ConditionalWrites.REFUSED;
         };
     }

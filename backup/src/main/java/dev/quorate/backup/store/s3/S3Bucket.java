@@ -218,7 +218,7 @@ final class S3Bucket implements AutoCloseable {
         lock.lock();
         try {
             if (completionClient.isEmpty()) {
-                completionClient = Optional.of(S3Connection.openForLongSilence(address, settings));
+                completionClient = Optional.of(S3Connection.openForCompletion(address, settings));
             }
             return completionClient.get();
         } finally {

@@ -57,7 +57,7 @@ final class S3Connection {
     /// Opens a client for completing multipart uploads. Some servers copy the parts and send
     /// nothing for a long time. A retry after a short socket timeout would collide with the first
     /// attempt.
-    static S3Client openForLongSilence(StoreAddress.S3 address, StoreSettings settings) {
+    static S3Client openForCompletion(StoreAddress.S3 address, StoreSettings settings) {
         return client(address, settings, SOCKET_TIMEOUT_MAX);
     }
 

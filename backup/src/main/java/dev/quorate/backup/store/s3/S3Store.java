@@ -9,7 +9,7 @@ import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.PutResult;
-import dev.quorate.backup.store.PutResult.AlreadyThere;
+import dev.quorate.backup.store.PutResult.AlreadyExists;
 import dev.quorate.backup.store.PutResult.Stored;
 import dev.quorate.backup.store.StoreCapabilities;
 import dev.quorate.backup.store.StoreSettings;
@@ -82,9 +82,9 @@ public final class S3Store implements BackupStore {
 
     private PutResult putIfAbsent(S3Upload upload, ObjectKey key, ContentDigest digest)
             throws IOException {
-        var conditions = upload.inParts() ? probe.ofMultipart() : probe.ofPut();
+        var conditions = upload.isMultipart() ? probe.ofMultipart() : probe.ofPut();
         return switch (conditions) {
-            case HONOURED -> publishIfAbsent(upload, key, digest);
+            case HONORED -> publishIfAbsent(upload, key, digest);
             case REFUSED, IGNORED -> checkAndPublish(upload, key, digest);
         };
     }
@@ -134,13 +134,13 @@ public final class S3Store implements BackupStore {
             return Optional.empty();
         }
         if (existing.get().bytes() != digest.bytes()) {
-            return Optional.of(new AlreadyThere(existing.get()));
+            return Optional.of(new AlreadyExists(existing.get()));
         }
         try (var in = open(key, 0)) {
             return Optional.of(
                     ContentDigest.of(in).equals(digest)
                             ? stored(digest)
-                            : new AlreadyThere(existing.get()));
+                            : new AlreadyExists(existing.get()));
         } catch (NoSuchFileException _) {
             return Optional.empty();
         }

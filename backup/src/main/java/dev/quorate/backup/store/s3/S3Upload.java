@@ -92,7 +92,7 @@ final class S3Upload implements ByteSink, AutoCloseable {
         throwFailure();
     }
 
-    boolean inParts() {
+    boolean isMultipart() {
         return uploadId.isPresent();
     }
 

@@ -30,7 +30,7 @@ import java.util.Optional;
 ///
 /// Each input is tried in three ways: as a raw object, as an object with repaired lengths,
 /// checksums, digest and signature, and as a segment body. For the body, the reader and
-/// [PlainReading] must agree on whether it is valid.
+/// [ReferenceSegmentParser] must agree on whether it is valid.
 public final class SegmentFuzz {
     private static final SigningKey KEY = SigningKey.create();
     private static final LogPosition START = LogPosition.start(Segments.LINEAGE, 10);
@@ -43,7 +43,7 @@ public final class SegmentFuzz {
 
     /// The size of the chain ID, H(last - 1) and one recipient in the footer of an encrypted
     /// segment.
-    private static final int SEAL_BYTES =
+    private static final int ENCRYPTION_BYTES =
             Long.BYTES + ChainHash.BYTES + 1 + 1 + AgeTestKeys.RECIPIENT.length();
 
     private static final Path FILE;
@@ -63,9 +63,9 @@ public final class SegmentFuzz {
 
     public static void fuzzerTestOneInput(byte[] input) throws IOException {
         read(input);
-        var mended = mended(input);
-        if (mended.isPresent()) {
-            read(mended.get());
+        var repaired = repaired(input);
+        if (repaired.isPresent()) {
+            read(repaired.get());
         }
         readBody(input);
     }
@@ -73,12 +73,12 @@ public final class SegmentFuzz {
     /// Writes the seed corpus: small valid segments and segment bodies.
     public static void writeSeeds(Path directory) throws IOException {
         var work = Files.createTempDirectory("quorate-seeds");
-        var plain = Segments.seal(work, START, SEEDED_REVISIONS, KEY);
+        var plain = Segments.write(work, START, SEEDED_REVISIONS, KEY);
         Files.copy(plain.file(), directory.resolve("plain"));
-        var sealing = new SegmentEncryption(CHAIN, AgeTestKeys.RECIPIENTS);
+        var encryption = new SegmentEncryption(CHAIN, AgeTestKeys.RECIPIENTS);
         var start = LogPosition.start(Segments.LINEAGE, START.revision(), CHAIN);
         Files.copy(
-                Segments.seal(work, start, SEEDED_REVISIONS, KEY, sealing).file(),
+                Segments.write(work, start, SEEDED_REVISIONS, KEY, encryption).file(),
                 directory.resolve("sealed"));
         var bodies = new SegmentBody().revision(11).put("key", "value");
         Files.write(directory.resolve("put"), bodies.end().bytes());
@@ -125,7 +125,7 @@ public final class SegmentFuzz {
             }
         }
         cursor.leases();
-        cursor.marks();
+        cursor.samples();
     }
 
     /// The lineage and name from an object's own header, so that the name check does not reject it
@@ -136,7 +136,8 @@ public final class SegmentFuzz {
                 var header = SegmentHeader.decode(object);
                 return new Claim(
                         header.lineage(),
-                        new SegmentName(header.first(), header.last(), "00000000", header.sealed()),
+                        new SegmentName(
+                                header.first(), header.last(), "00000000", header.encrypted()),
                         SegmentFooter.decode(object).signer());
             } catch (SegmentException none) {
                 return new Claim(
@@ -149,7 +150,7 @@ public final class SegmentFuzz {
 
     /// Repairs an object as an attacker with the signing key would, keeping the fuzzer's changes to
     /// its fields and body.
-    private static Optional<byte[]> mended(byte[] input) {
+    private static Optional<byte[]> repaired(byte[] input) {
         if (input.length < 2 * HEAD_BYTES + SegmentFormat.FOOTER_END_BYTES) {
             return Optional.empty();
         }
@@ -161,12 +162,12 @@ public final class SegmentFuzz {
                 footerBytes > HEAD_BYTES + 10
                         && footerBytes <= bytes.length
                         && object.getShort(bytes.length - (int) footerBytes + HEAD_BYTES + 8)
-                                == SegmentFormat.SEALED;
+                                == SegmentFormat.ENCRYPTED;
         long fixedBytes =
                 HEAD_BYTES
                         + 2L * Long.BYTES
                         + ChainHash.BYTES
-                        + (sealed ? SEAL_BYTES : 0)
+                        + (sealed ? ENCRYPTION_BYTES : 0)
                         + 1
                         + SIGNER_BYTES
                         + SIGNATURE_BYTES
@@ -176,12 +177,12 @@ public final class SegmentFuzz {
                 || headerBytes + footerBytes > bytes.length) {
             return Optional.empty();
         }
-        mendHeader(object, (int) headerBytes);
-        mendFooter(object, bytes.length - (int) footerBytes, sealed ? SEAL_BYTES : 0);
+        repairHeader(object, (int) headerBytes);
+        repairFooter(object, bytes.length - (int) footerBytes, sealed ? ENCRYPTION_BYTES : 0);
         return Optional.of(bytes);
     }
 
-    private static void mendHeader(ByteBuffer object, int bytes) {
+    private static void repairHeader(ByteBuffer object, int bytes) {
         object.order(ByteOrder.LITTLE_ENDIAN).putInt(0, SegmentFormat.FRAME_MAGIC);
         object.order(ByteOrder.BIG_ENDIAN).put(HEAD_BYTES, SegmentFormat.HEADER_MAGIC);
         object.putLong(HEAD_BYTES + SegmentFormat.HEADER_MAGIC.length + 2, object.capacity());
@@ -189,12 +190,12 @@ public final class SegmentFuzz {
         object.putInt(crcAt, SegmentFormat.crc(object.array(), 0, crcAt));
     }
 
-    private static void mendFooter(ByteBuffer object, int at, int sealBytes) {
+    private static void repairFooter(ByteBuffer object, int at, int encryptionBytes) {
         var bytes = object.array();
         int crcAt = bytes.length - SegmentFormat.FOOTER_END_BYTES;
         int signatureAt = crcAt - SIGNATURE_BYTES;
         int signerAt = signatureAt - SIGNER_BYTES;
-        int digestAt = signerAt - 1 - sealBytes - ChainHash.BYTES;
+        int digestAt = signerAt - 1 - encryptionBytes - ChainHash.BYTES;
         object.order(ByteOrder.LITTLE_ENDIAN)
                 .putInt(at, SegmentFormat.FRAME_MAGIC)
                 .putInt(at + Integer.BYTES, bytes.length - at - HEAD_BYTES);
@@ -210,12 +211,12 @@ public final class SegmentFuzz {
     }
 
     private static void readBody(byte[] body) throws IOException {
-        var plain = PlainReading.of(body, START);
+        var plain = ReferenceSegmentParser.of(body, START);
         boolean whole = read(framed(body, plain));
-        if (whole != plain.whole()) {
+        if (whole != plain.valid()) {
             throw new AssertionError(
                     "%s according to the reader, %s according to the reference parser: %s"
-                            .formatted(named(whole), named(plain.whole()), plain));
+                            .formatted(named(whole), named(plain.valid()), plain));
         }
     }
 
@@ -223,7 +224,7 @@ public final class SegmentFuzz {
         return whole ? "whole" : "broken";
     }
 
-    private static byte[] framed(byte[] body, PlainReading plain) throws IOException {
+    private static byte[] framed(byte[] body, ReferenceSegmentParser plain) throws IOException {
         var packed = new ByteArrayOutputStream();
         try (var zstd = new ZstdOutputStream(packed, 1)) {
             zstd.setChecksum(true);

@@ -43,7 +43,7 @@ class SegmentTest {
 
     @BeforeEach
     void seal() throws Exception {
-        sealed = Segments.seal(directory, START, 20, KEY);
+        sealed = Segments.write(directory, START, 20, KEY);
         bytes = Files.readAllBytes(sealed.file());
         headerBytes = 8 + ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getInt(4);
         footerBytes = SegmentFooter.length(bytes);
@@ -75,8 +75,8 @@ class SegmentTest {
                                 .sum());
         assertThat(segment.notBefore()).isEqualTo(Segments.NOON.plusSeconds(10));
         assertThat(segment.notAfter()).isEqualTo(Segments.NOON.plusSeconds(30));
-        assertThat(segment.marks()).isEqualTo(Segments.AROUND.marks());
-        assertThat(segment.auth()).isEqualTo(Segments.AROUND.auth());
+        assertThat(segment.samples()).isEqualTo(Segments.FOOTER_DATA.samples());
+        assertThat(segment.auth()).isEqualTo(Segments.FOOTER_DATA.auth());
         assertThat(segment.signer()).isEqualTo(KEY.verifyingKey());
         assertThat(segment.objectBytes()).isEqualTo(bytes.length);
     }
@@ -88,7 +88,7 @@ class SegmentTest {
                 Segments.add(tail, 10 + 10 * part + revision);
             }
             tail.lease(new LeaseGrant(77, OptionalLong.of(part), Segments.NOON));
-            tail.seal(directory, Segments.AROUND, KEY);
+            tail.finish(directory, Segments.FOOTER_DATA, KEY);
         }
         return tail.merge(directory, KEY);
     }
@@ -98,14 +98,14 @@ class SegmentTest {
         try (var tail = ActiveSegment.open(directory.resolve("tail"), START)) {
             sealed = merged(tail);
             Segments.add(tail, 41);
-            var next = tail.seal(directory, Segments.AROUND, KEY);
+            var next = tail.finish(directory, Segments.FOOTER_DATA, KEY);
             assertThat(next.start()).isEqualTo(sealed.end());
         }
 
         var file = open(Files.readAllBytes(sealed.file()));
 
         assertThat(Segments.read(file)).isEqualTo(LongStream.rangeClosed(11, 40).boxed().toList());
-        assertThat(file.segment().marks()).hasSize(3);
+        assertThat(file.segment().samples()).hasSize(3);
         assertThat(file.segment().notBefore()).isEqualTo(Segments.NOON.plusSeconds(10));
         try (var cursor = file.read()) {
             while (cursor.nextRevision()) {
@@ -169,7 +169,7 @@ class SegmentTest {
                         problemOf(
                                 "{\"format\":1, \"kind\":\"something else\"}"
                                         .getBytes(StandardCharsets.UTF_8)))
-                .isEqualTo(Kind.NO_SEGMENT);
+                .isEqualTo(Kind.NOT_A_SEGMENT);
     }
 
     @Test
@@ -198,22 +198,22 @@ class SegmentTest {
         changed[lineageAt] = 'b';
         sum(changed, bytes.length - footerBytes, bytes.length - 12);
 
-        assertThat(problemOf(changed)).isEqualTo(Kind.FORGED);
+        assertThat(problemOf(changed)).isEqualTo(Kind.BAD_SIGNATURE);
     }
 
     @Test
     void rejectsSegmentSignedByAnotherKey() throws Exception {
-        var stranger = Segments.seal(directory, START, 20, SigningKey.create());
+        var untrusted = Segments.write(directory, START, 20, SigningKey.create());
 
-        assertThat(problemOf(Files.readAllBytes(stranger.file()))).isEqualTo(Kind.FOREIGN);
+        assertThat(problemOf(Files.readAllBytes(untrusted.file()))).isEqualTo(Kind.FOREIGN);
     }
 
     @Test
     void rejectsSegmentUnderWrongName() throws Exception {
-        var shorter = Segments.seal(directory, START, 19, KEY);
-        var later = Segments.seal(directory, sealed.end(), 20, KEY);
+        var shorter = Segments.write(directory, START, 19, KEY);
+        var later = Segments.write(directory, sealed.end(), 20, KEY);
         var lineage = new LineageId("00000000000000aa-test2");
-        var other = Segments.seal(directory, LogPosition.start(lineage, 10), 20, KEY);
+        var other = Segments.write(directory, LogPosition.start(lineage, 10), 20, KEY);
 
         for (var swapped : List.of(shorter, later, other)) {
             assertThat(problemOf(Files.readAllBytes(swapped.file()))).isEqualTo(Kind.MISPLACED);
@@ -225,7 +225,7 @@ class SegmentTest {
         var lineage = new LineageId("00000000000000aa-test2");
         var other =
                 Files.readAllBytes(
-                        Segments.seal(directory, LogPosition.start(lineage, 10), 20, KEY).file());
+                        Segments.write(directory, LogPosition.start(lineage, 10), 20, KEY).file());
         System.arraycopy(bytes, 0, other, 0, headerBytes);
 
         assertThat(problemOf(other)).isEqualTo(Kind.CORRUPT);
@@ -238,8 +238,9 @@ class SegmentTest {
             Segments.add(tail, 11);
             Segments.add(tail, 12);
             Files.copy(
-                    tail.seal(directory, Segments.AROUND, KEY).file(), directory.resolve("right"));
-            var sealedBefore = tail.sealedBytes();
+                    tail.finish(directory, Segments.FOOTER_DATA, KEY).file(),
+                    directory.resolve("right"));
+            var sealedBefore = tail.finishedBytes();
             Segments.add(tail, 13);
             // The rest of the file holds only revision 13, which is written as if it were revision
             // 11.
@@ -255,10 +256,10 @@ class SegmentTest {
                                 List.of(),
                                 Segments.NOON,
                                 Segments.NOON,
-                                Segments.AROUND);
+                                Segments.FOOTER_DATA);
                 sealed =
                         new SegmentWriter(directory, KEY, SegmentEncryption.NONE)
-                                .seal(
+                                .write(
                                         channel,
                                         sealedBefore,
                                         channel.size(),
@@ -312,7 +313,7 @@ class SegmentTest {
                 tail.abandon();
                 Segments.add(tail, revision);
             }
-            var again = tail.seal(directory, Segments.AROUND, KEY);
+            var again = tail.finish(directory, Segments.FOOTER_DATA, KEY);
 
             assertThat(again.end()).isEqualTo(sealed.end());
             assertThat(again.segment().bodyBytes())
@@ -322,8 +323,8 @@ class SegmentTest {
 
     @Test
     void chainHashIsIndependentOfSegmentBoundaries() throws Exception {
-        var first = Segments.seal(directory, START, 7, KEY);
-        var second = Segments.seal(directory, first.end(), 13, KEY);
+        var first = Segments.write(directory, START, 7, KEY);
+        var second = Segments.write(directory, first.end(), 13, KEY);
 
         assertThat(second.end()).isEqualTo(sealed.end());
         assertThat(second.segment().before()).isEqualTo(first.segment().after());
@@ -337,7 +338,7 @@ class SegmentTest {
             tail.begin(11);
             assertThatThrownBy(() -> tail.end(Segments.NOON, Segments.NOON))
                     .isInstanceOf(IllegalStateException.class);
-            assertThatThrownBy(() -> tail.seal(directory, Segments.AROUND, KEY))
+            assertThatThrownBy(() -> tail.finish(directory, Segments.FOOTER_DATA, KEY))
                     .isInstanceOf(IllegalStateException.class);
         }
     }

@@ -19,8 +19,8 @@ import java.util.Random;
 public final class Segments {
     public static final LineageId LINEAGE = new LineageId("00000000000000aa-test1");
     public static final Instant NOON = Instant.parse("2026-05-01T12:00:00Z");
-    public static final ActiveSegment.Surroundings AROUND =
-            new ActiveSegment.Surroundings(
+    public static final ActiveSegment.FooterData FOOTER_DATA =
+            new ActiveSegment.FooterData(
                     new AuthState(true, 7),
                     List.of(new HashKvSample(new MemberId(3), 11, -1, 0x80000001, NOON)));
 
@@ -51,19 +51,19 @@ public final class Segments {
     }
 
     /// Writes a segment with the revisions after a position.
-    public static LocalSegment seal(
+    public static LocalSegment write(
             Path directory, LogPosition start, int revisions, SigningKey key) throws IOException {
-        return seal(directory, start, revisions, key, SegmentEncryption.NONE);
+        return write(directory, start, revisions, key, SegmentEncryption.NONE);
     }
 
-    static LocalSegment seal(
+    static LocalSegment write(
             Path directory,
             LogPosition start,
             int revisions,
             SigningKey key,
-            SegmentEncryption sealing)
+            SegmentEncryption encryption)
             throws IOException {
-        try (var tail = ActiveSegment.open(directory.resolve("tail"), start, sealing)) {
+        try (var tail = ActiveSegment.open(directory.resolve("tail"), start, encryption)) {
             for (long revision = start.revision() + 1;
                     revision <= start.revision() + revisions;
                     revision++) {
@@ -71,7 +71,7 @@ public final class Segments {
             }
             tail.lease(new LeaseGrant(77, OptionalLong.of(60), NOON));
             tail.lease(new LeaseGrant(-78, OptionalLong.empty(), NOON));
-            return tail.seal(directory, AROUND, key);
+            return tail.finish(directory, FOOTER_DATA, key);
         }
     }
 

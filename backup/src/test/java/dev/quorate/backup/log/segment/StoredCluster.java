@@ -21,7 +21,7 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.verify.HighWatermark;
 import dev.quorate.backup.verify.RepositoryCheck;
-import dev.quorate.backup.verify.RepositoryCheck.Known;
+import dev.quorate.backup.verify.RepositoryCheck.LocalState;
 import dev.quorate.backup.verify.VerificationReport;
 import dev.quorate.backup.verify.VerifyOptions;
 import dev.quorate.certs.SigningKey;
@@ -47,7 +47,7 @@ public final class StoredCluster implements AutoCloseable {
     public final BackupStore store;
     public final BackupRepository backups;
     public final ChangeLog log;
-    final SegmentEncryption sealing;
+    final SegmentEncryption encryption;
     private final AgeRecipients recipients;
     private int unpacked;
 
@@ -55,10 +55,10 @@ public final class StoredCluster implements AutoCloseable {
         this(root, SegmentEncryption.NONE);
     }
 
-    public StoredCluster(Path root, SegmentEncryption sealing) throws IOException {
+    public StoredCluster(Path root, SegmentEncryption encryption) throws IOException {
         this.root = root;
-        this.sealing = sealing;
-        this.recipients = sealing.recipients();
+        this.encryption = encryption;
+        this.recipients = encryption.recipients();
         this.store =
                 Stores.openOrCreate(
                         new StoreAddress.Directory(root.resolve("store")), StoreSettings.DEFAULT);
@@ -75,7 +75,10 @@ public final class StoredCluster implements AutoCloseable {
         var directory = Files.createDirectories(root.resolve("unpacked" + unpacked++));
         var file = GoldenBackup.unpack("3.6.16-history", directory);
         return backups.publish(
-                file, GoldenBackup.draft(file, takenAt, recipients), signer, GoldenBackup.around());
+                file,
+                GoldenBackup.draft(file, takenAt, recipients),
+                signer,
+                GoldenBackup.context());
     }
 
     /// Stores segments of ten revisions each after a position.
@@ -89,7 +92,7 @@ public final class StoredCluster implements AutoCloseable {
         var all = new ArrayList<LocalSegment>();
         var at = start;
         for (int i = 0; i < count; i++) {
-            var sealed = Segments.seal(local, at, 10, signer, sealing);
+            var sealed = Segments.write(local, at, 10, signer, encryption);
             log.publish(sealed);
             all.add(sealed);
             at = sealed.end();
@@ -98,7 +101,7 @@ public final class StoredCluster implements AutoCloseable {
     }
 
     public LogPosition start(long revision) {
-        return LogPosition.start(LINEAGE, revision, sealing.key());
+        return LogPosition.start(LINEAGE, revision, encryption.key());
     }
 
     public Path file(Manifest manifest, String name) {
@@ -125,45 +128,51 @@ public final class StoredCluster implements AutoCloseable {
         return verify(HighWatermark.NONE, Optional.empty(), 100);
     }
 
-    public VerificationReport verify(HighWatermark highest, Optional<Path> turn, int percent)
+    public VerificationReport verify(HighWatermark highest, Optional<Path> cursorFile, int percent)
             throws Exception {
-        return verify(store, highest, turn, percent);
+        return verify(store, highest, cursorFile, percent);
     }
 
     /// Verifies the repository through a wrapped store.
     public VerificationReport verify(
-            BackupStore shown, HighWatermark highest, Optional<Path> turn, int percent)
+            BackupStore shown, HighWatermark highest, Optional<Path> cursorFile, int percent)
             throws Exception {
-        return verify(shown, highest, turn, percent, () -> {});
+        return verify(shown, highest, cursorFile, percent, () -> {});
     }
 
     /// Verifies the repository with a gate that can simulate a lost lock.
     public VerificationReport verify(
             BackupStore shown,
             HighWatermark highest,
-            Optional<Path> turn,
+            Optional<Path> cursorFile,
             int percent,
             SnapshotUploader.Gate before)
             throws Exception {
-        return review(shown, new Known(highest, turn), before)
+        return check(shown, new LocalState(highest, cursorFile), before)
                 .run(
                         percent,
-                        sealing.any() ? VerificationLevel.CHECKSUM : VerificationLevel.STRUCTURE);
+                        encryption.enabled()
+                                ? VerificationLevel.CHECKSUM
+                                : VerificationLevel.STRUCTURE);
     }
 
     /// Verifies the whole repository with additional local state.
-    public VerificationReport verify(Known known) throws Exception {
-        return review(store, known, () -> {})
-                .run(100, sealing.any() ? VerificationLevel.CHECKSUM : VerificationLevel.STRUCTURE);
+    public VerificationReport verify(LocalState known) throws Exception {
+        return check(store, known, () -> {})
+                .run(
+                        100,
+                        encryption.enabled()
+                                ? VerificationLevel.CHECKSUM
+                                : VerificationLevel.STRUCTURE);
     }
 
     /// Verifies one backup from the catalog.
     public VerificationReport verify(Backup backup) throws Exception {
-        return review(store, Known.NOTHING, () -> {}).one(backup, VerificationLevel.STRUCTURE);
+        return check(store, LocalState.NONE, () -> {}).one(backup, VerificationLevel.STRUCTURE);
     }
 
     /// Asserts that verification reports the problem and still offers a good backup.
-    public VerificationReport expectNamed(String part) throws Exception {
+    public VerificationReport expectProblem(String part) throws Exception {
         var findings = verify();
         assertThat(findings.ok()).isFalse();
         assertThat(findings.problems())
@@ -173,7 +182,7 @@ public final class StoredCluster implements AutoCloseable {
         return findings;
     }
 
-    private RepositoryCheck review(BackupStore shown, Known known, SnapshotUploader.Gate before)
+    private RepositoryCheck check(BackupStore shown, LocalState known, SnapshotUploader.Gate before)
             throws IOException {
         return new RepositoryCheck(
                 BackupRepository.open(shown, GoldenBackup.CLUSTER),
@@ -185,22 +194,22 @@ public final class StoredCluster implements AutoCloseable {
                 TransferListener.none());
     }
 
-    public Catalog catalogue() throws IOException {
-        return backups.catalogue();
+    public Catalog catalog() throws IOException {
+        return backups.catalog();
     }
 
     /// Returns the backup that a restore selects by default.
-    public Optional<BackupId> chosen() throws IOException {
-        return catalogue().latest(key.verifyingKey()).map(Backup::id);
+    public Optional<BackupId> selected() throws IOException {
+        return catalog().latest(key.verifyingKey()).map(Backup::id);
     }
 
     /// Returns the catalog entry for a manifest.
     public Backup find(Manifest manifest) throws IOException {
-        return catalogue().find(manifest.id().toString(), Optional.of(key.verifyingKey()));
+        return catalog().find(manifest.id().toString(), Optional.of(key.verifyingKey()));
     }
 
     public RecoveryWindow window() throws IOException {
-        return RecoveryWindow.of(catalogue(), log.catalogue(), key.verifyingKey());
+        return RecoveryWindow.of(catalog(), log.catalog(), key.verifyingKey());
     }
 
     @Override

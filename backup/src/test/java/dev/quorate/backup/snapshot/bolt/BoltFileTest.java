@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import dev.quorate.backup.snapshot.Reading;
 import dev.quorate.backup.snapshot.SnapshotBuilder;
+import dev.quorate.backup.snapshot.SnapshotChecks;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotVerdict;
+import dev.quorate.backup.snapshot.bolt.Corruption.Category;
 import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
-import dev.quorate.backup.snapshot.bolt.Corruption.Nature;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,7 +34,7 @@ final class BoltFileTest {
 
     @Test
     void readsIntactSnapshot() throws Exception {
-        var report = Reading.sound(SnapshotBuilder.small().build().write(directory));
+        var report = SnapshotChecks.intact(SnapshotBuilder.small().build().write(directory));
 
         assertThat(report.revision()).isEqualTo(15);
         assertThat(report.compactRevision()).isEqualTo(-1);
@@ -49,8 +49,8 @@ final class BoltFileTest {
     void readsEveryPageSize(int pageBytes) throws Exception {
         var file = SnapshotBuilder.small().pageBytes(pageBytes).build().write(directory);
 
-        assertThat(Reading.sound(file).pageBytes()).isEqualTo(pageBytes);
-        assertThat(Reading.sound(file).keys()).isEqualTo(11);
+        assertThat(SnapshotChecks.intact(file).pageBytes()).isEqualTo(pageBytes);
+        assertThat(SnapshotChecks.intact(file).keys()).isEqualTo(11);
     }
 
     @ParameterizedTest
@@ -61,10 +61,10 @@ final class BoltFileTest {
                         .pageBytes(pageBytes)
                         .build()
                         .flip(40, 3)
-                        .sealTrailer()
+                        .fixTrailer()
                         .write(directory);
 
-        assertThat(Reading.findings(file))
+        assertThat(SnapshotChecks.findings(file))
                 .singleElement()
                 .satisfies(finding -> {
                     assertThat(finding.kind()).isEqualTo(Kind.META_INVALID);
@@ -77,9 +77,9 @@ final class BoltFileTest {
 
     @Test
     void reportsCorruptSecondMetaPageThatEtcdIgnores() throws Exception {
-        var file = SnapshotBuilder.small().build().flip(4096 + 60, 0).sealTrailer();
+        var file = SnapshotBuilder.small().build().flip(4096 + 60, 0).fixTrailer();
 
-        assertThat(Reading.findings(file.write(directory)))
+        assertThat(SnapshotChecks.findings(file.write(directory)))
                 .extracting(Corruption::kind, Corruption::offset)
                 .containsExactly(tuple(Kind.META_INVALID, 4096L));
     }
@@ -88,15 +88,15 @@ final class BoltFileTest {
     void rejectsFileWithoutValidMetaPage() throws Exception {
         var file = SnapshotBuilder.small().build().flip(40, 3).flip(4096 + 40, 3);
 
-        assertThat(Reading.kinds(file.write(directory))).containsExactly(Kind.META_INVALID);
+        assertThat(SnapshotChecks.kinds(file.write(directory))).containsExactly(Kind.META_INVALID);
     }
 
     @Test
     void usesMetaPageOfNewerTransaction() throws Exception {
         var file = SnapshotBuilder.small().build();
-        file.setLong(64, 9).setLong(32, 999).setLong(4096 + 64, 10).sealMeta().sealTrailer();
+        file.setLong(64, 9).setLong(32, 999).setLong(4096 + 64, 10).fixMetaChecksums().fixTrailer();
 
-        assertThat(Reading.kinds(file.write(directory))).containsExactly(Kind.META_INVALID);
+        assertThat(SnapshotChecks.kinds(file.write(directory))).containsExactly(Kind.META_INVALID);
         try (var snapshot = SnapshotFile.open(directory.resolve("snapshot.db"))) {
             assertThat(snapshot.revision()).isEqualTo(15);
         }
@@ -105,34 +105,37 @@ final class BoltFileTest {
     @ParameterizedTest
     @ValueSource(longs = {0, 1, 999, -1, Long.MIN_VALUE})
     void rejectsInvalidRootPageDespiteValidChecksum(long root) throws Exception {
-        var file = SnapshotBuilder.small().build().setLong(32, root).sealMeta().sealTrailer();
+        var file =
+                SnapshotBuilder.small().build().setLong(32, root).fixMetaChecksums().fixTrailer();
 
-        assertThat(Reading.kinds(file.write(directory))).containsExactly(Kind.META_INVALID);
+        assertThat(SnapshotChecks.kinds(file.write(directory))).containsExactly(Kind.META_INVALID);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {0, 1, 3, 512, 3000, 131072, 1L << 31})
     void rejectsInvalidPageSize(long pageBytes) throws Exception {
         var file = SnapshotBuilder.small().build().setInt(24, pageBytes);
-        file.setInt(4096 + 24, pageBytes).sealMeta().sealTrailer();
+        file.setInt(4096 + 24, pageBytes).fixMetaChecksums().fixTrailer();
 
-        assertThat(Reading.kinds(file.write(directory))).containsExactly(Kind.META_INVALID);
+        assertThat(SnapshotChecks.kinds(file.write(directory))).containsExactly(Kind.META_INVALID);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {0, 2, -5, Long.MAX_VALUE})
     void rejectsInvalidPageCount(long pages) throws Exception {
-        var file = SnapshotBuilder.small().build().setLong(56, pages).sealMeta().sealTrailer();
+        var file =
+                SnapshotBuilder.small().build().setLong(56, pages).fixMetaChecksums().fixTrailer();
 
-        assertThat(Reading.kinds(file.write(directory))).containsExactly(Kind.META_INVALID);
+        assertThat(SnapshotChecks.kinds(file.write(directory))).containsExactly(Kind.META_INVALID);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {1_000, 1L << 30, 1L << 40})
     void reportsTruncationWhenPagesAreMissing(long pages) throws Exception {
-        var file = SnapshotBuilder.small().build().setLong(56, pages).sealMeta().sealTrailer();
+        var file =
+                SnapshotBuilder.small().build().setLong(56, pages).fixMetaChecksums().fixTrailer();
 
-        assertThat(Reading.kinds(file.write(directory))).containsExactly(Kind.TRUNCATED);
+        assertThat(SnapshotChecks.kinds(file.write(directory))).containsExactly(Kind.TRUNCATED);
     }
 
     @Test
@@ -141,7 +144,9 @@ final class BoltFileTest {
 
         for (int page = 1; page < pages; page++) {
             var file = SnapshotBuilder.small().build().resize(page * 4096).write(directory);
-            assertThat(Reading.kinds(file)).as("%d pages", page).containsExactly(Kind.TRUNCATED);
+            assertThat(SnapshotChecks.kinds(file))
+                    .as("%d pages", page)
+                    .containsExactly(Kind.TRUNCATED);
         }
     }
 
@@ -153,7 +158,9 @@ final class BoltFileTest {
         for (int i = 0; i < 50; i++) {
             int length = 80 + random.nextInt(whole.length() - 80 - 32);
             var file = SnapshotBuilder.small().build().resize(length).write(directory);
-            assertThat(Reading.kinds(file)).as("%d bytes", length).containsExactly(Kind.TRUNCATED);
+            assertThat(SnapshotChecks.kinds(file))
+                    .as("%d bytes", length)
+                    .containsExactly(Kind.TRUNCATED);
         }
     }
 
@@ -163,7 +170,7 @@ final class BoltFileTest {
 
         for (int missing = 1; missing < 32; missing++) {
             var file = SnapshotBuilder.small().build().resize(end - missing).write(directory);
-            assertThat(Reading.kinds(file)).containsExactly(Kind.TRUNCATED);
+            assertThat(SnapshotChecks.kinds(file)).containsExactly(Kind.TRUNCATED);
         }
     }
 
@@ -173,12 +180,12 @@ final class BoltFileTest {
         int end = whole.length();
 
         var missing = whole.resize(end - 32).write(directory);
-        assertThat(Reading.kinds(missing)).containsExactly(Kind.TRAILER_MISSING);
-        assertThat(Reading.findings(missing, TrailerRule.OPTIONAL)).isEmpty();
+        assertThat(SnapshotChecks.kinds(missing)).containsExactly(Kind.TRAILER_MISSING);
+        assertThat(SnapshotChecks.findings(missing, TrailerRule.OPTIONAL)).isEmpty();
 
         var wrong = SnapshotBuilder.small().build().flip(end - 1, 7).write(directory);
-        assertThat(Reading.kinds(wrong)).containsExactly(Kind.TRAILER_MISMATCH);
-        assertThat(Reading.findings(wrong, TrailerRule.OPTIONAL)).hasSize(1);
+        assertThat(SnapshotChecks.kinds(wrong)).containsExactly(Kind.TRAILER_MISMATCH);
+        assertThat(SnapshotChecks.findings(wrong, TrailerRule.OPTIONAL)).hasSize(1);
     }
 
     @Test
@@ -187,7 +194,7 @@ final class BoltFileTest {
         int end = database.length();
         var file = database.resize(end - 32).resize(end - 32 + 3 * 4096).write(directory);
 
-        assertThat(Reading.findings(file, TrailerRule.OPTIONAL)).isEmpty();
+        assertThat(SnapshotChecks.findings(file, TrailerRule.OPTIONAL)).isEmpty();
     }
 
     @ParameterizedTest
@@ -197,8 +204,8 @@ final class BoltFileTest {
         int end = snapshot.length();
         var file = snapshot.resize(end + more).setByte(end, 1).write(directory);
 
-        assertThat(Reading.kinds(file)).contains(Kind.TRAILING_BYTES);
-        assertThat(Reading.findings(file).getLast().offset()).isIn((long) end, end - 32L);
+        assertThat(SnapshotChecks.kinds(file)).contains(Kind.TRAILING_BYTES);
+        assertThat(SnapshotChecks.findings(file).getLast().offset()).isIn((long) end, end - 32L);
     }
 
     @Test
@@ -206,7 +213,7 @@ final class BoltFileTest {
         var finding = only(Files.write(directory.resolve("empty"), new byte[0]));
 
         assertThat(finding.kind()).isEqualTo(Kind.EMPTY);
-        assertThat(finding.kind().nature()).isEqualTo(Nature.TRUNCATED);
+        assertThat(finding.kind().category()).isEqualTo(Category.TRUNCATED);
     }
 
     @ParameterizedTest
@@ -215,7 +222,7 @@ final class BoltFileTest {
         var finding = only(Files.write(directory.resolve("zeros"), new byte[length]));
 
         assertThat(finding.kind()).isEqualTo(Kind.NOT_A_SNAPSHOT);
-        assertThat(finding.kind().nature()).isEqualTo(Nature.FOREIGN);
+        assertThat(finding.kind().category()).isEqualTo(Category.FOREIGN);
     }
 
     @ParameterizedTest
@@ -223,7 +230,7 @@ final class BoltFileTest {
     void reportsTruncationWithinFirstMetaPage(int length) throws Exception {
         var file = SnapshotBuilder.small().build().resize(length).write(directory);
 
-        assertThat(Reading.kinds(file)).containsExactly(Kind.TRUNCATED);
+        assertThat(SnapshotChecks.kinds(file)).containsExactly(Kind.TRUNCATED);
     }
 
     @Test
@@ -250,19 +257,25 @@ final class BoltFileTest {
         var file = SnapshotBuilder.small().build().setInt(16, 0xEDDA0CEDL);
         file.setInt(4096 + 16, 0xEDDA0CEDL);
 
-        assertThat(Reading.findings(file.write(directory)))
+        assertThat(SnapshotChecks.findings(file.write(directory)))
                 .singleElement()
                 .satisfies(finding -> {
                     assertThat(finding.kind()).isEqualTo(Kind.BIG_ENDIAN);
-                    assertThat(finding.kind().nature()).isEqualTo(Nature.UNSUPPORTED);
+                    assertThat(finding.kind().category()).isEqualTo(Category.UNSUPPORTED);
                 });
     }
 
     @Test
     void rejectsOtherFormatVersion() throws Exception {
-        var file = SnapshotBuilder.small().build().setInt(20, 3).setInt(4096 + 20, 3).sealMeta();
+        var file =
+                SnapshotBuilder.small()
+                        .build()
+                        .setInt(20, 3)
+                        .setInt(4096 + 20, 3)
+                        .fixMetaChecksums();
 
-        assertThat(Reading.kinds(file.write(directory))).containsExactly(Kind.FORMAT_UNSUPPORTED);
+        assertThat(SnapshotChecks.kinds(file.write(directory)))
+                .containsExactly(Kind.FORMAT_UNSUPPORTED);
     }
 
     @Test
@@ -298,7 +311,7 @@ final class BoltFileTest {
 
             assertThat(snapshot.verify(TrailerRule.REQUIRED))
                     .isInstanceOfSatisfying(
-                            SnapshotVerdict.Unsound.class,
+                            SnapshotVerdict.Corrupt.class,
                             corrupt ->
                                     assertThat(corrupt.findings().getFirst().kind())
                                             .isEqualTo(Kind.CHANGED_WHILE_READ));
@@ -321,7 +334,7 @@ final class BoltFileTest {
 
             assertThat(snapshot.verify(TrailerRule.REQUIRED))
                     .isInstanceOfSatisfying(
-                            SnapshotVerdict.Unsound.class,
+                            SnapshotVerdict.Corrupt.class,
                             corrupt ->
                                     assertThat(corrupt.findings())
                                             .extracting(Corruption::kind)
@@ -337,7 +350,7 @@ final class BoltFileTest {
         var page = Arrays.copyOfRange(snapshot.array(), tree, tree + 4096);
         ByteBuffer.wrap(page).order(ByteOrder.LITTLE_ENDIAN).putLong(0, far);
         snapshot.setLong(32, far).setLong(4096 + 32, far);
-        snapshot.setLong(56, far + 1).setLong(4096 + 56, far + 1).sealMeta();
+        snapshot.setLong(56, far + 1).setLong(4096 + 56, far + 1).fixMetaChecksums();
         var file = snapshot.write(directory);
         try (var large = new RandomAccessFile(file.toFile(), "rw")) {
             large.setLength(far * 4096);
@@ -352,7 +365,7 @@ final class BoltFileTest {
     }
 
     private static Corruption only(Path file) throws IOException, InterruptedException {
-        var findings = Reading.findings(file);
+        var findings = SnapshotChecks.findings(file);
         assertThat(findings).hasSize(1);
         return findings.getFirst();
     }

@@ -1,8 +1,8 @@
 package dev.quorate.backup.snapshot.bolt;
 
-import dev.quorate.backup.snapshot.Reading;
 import dev.quorate.backup.snapshot.SnapshotBuilder;
 import dev.quorate.backup.snapshot.SnapshotBytes;
+import dev.quorate.backup.snapshot.SnapshotChecks;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.snapshot.SnapshotVerdict;
@@ -62,15 +62,15 @@ public final class ReaderFuzz {
                 stated >= PageLayout.PAGE_BYTES_MIN && stated <= fits
                         ? stated
                         : PageLayout.PAGE_BYTES_MIN;
-        return new SnapshotBytes(input.clone(), pageBytes).sealMeta().sealTrailer();
+        return new SnapshotBytes(input.clone(), pageBytes).fixMetaChecksums().fixTrailer();
     }
 
     private static void read(Path path) throws IOException, InterruptedException {
         try (var snapshot = SnapshotFile.open(path)) {
             switch (snapshot.verify(TrailerRule.REQUIRED)) {
-                case SnapshotVerdict.Sound(var report) -> readIntact(snapshot, report);
+                case SnapshotVerdict.Intact(var report) -> readIntact(snapshot, report);
                 // Callers may still read a file that failed verification.
-                case SnapshotVerdict.Unsound _ -> readAll(snapshot);
+                case SnapshotVerdict.Corrupt _ -> readAll(snapshot);
             }
         } catch (SnapshotException refused) {
             requireDetail(refused);
@@ -92,7 +92,7 @@ public final class ReaderFuzz {
         var target = DIRECTORY.resolve("rebuilt.db");
         Files.deleteIfExists(target);
         Rebuild.from(snapshot).compactedAt(report.revision()).writeTo(target);
-        if (!Reading.findings(target).isEmpty()) {
+        if (!SnapshotChecks.findings(target).isEmpty()) {
             throw new AssertionError("rebuilding a valid file produced a corrupt one: " + report);
         }
     }

@@ -2,9 +2,9 @@ package dev.quorate.backup.snapshot.bolt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.snapshot.Reading;
 import dev.quorate.backup.snapshot.SnapshotBuilder;
 import dev.quorate.backup.snapshot.SnapshotBytes;
+import dev.quorate.backup.snapshot.SnapshotChecks;
 import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
 
 import org.junit.jupiter.api.Assertions;
@@ -29,14 +29,14 @@ final class StructureTest {
             builder.put(2 + i, 0, "key/" + i, 2 + i, 1, "value");
         }
 
-        assertThat(Reading.sound(builder.build().write(directory)).keys()).isEqualTo(1000);
+        assertThat(SnapshotChecks.intact(builder.build().write(directory)).keys()).isEqualTo(1000);
     }
 
     @Test
     void readsAnInlineKeyBucket() throws Exception {
         var file = SnapshotBuilder.small().inlineKeys().build().write(directory);
 
-        assertThat(Reading.sound(file).keys()).isEqualTo(11);
+        assertThat(SnapshotChecks.intact(file).keys()).isEqualTo(11);
     }
 
     @Test
@@ -44,7 +44,7 @@ final class StructureTest {
         var value = "v".repeat(1_500_000);
         var file = SnapshotBuilder.small().put(16, 0, "large", 16, 1, value).build();
 
-        assertThat(Reading.sound(file.write(directory)).keys()).isEqualTo(12);
+        assertThat(SnapshotChecks.intact(file.write(directory)).keys()).isEqualTo(12);
     }
 
     @ParameterizedTest
@@ -52,7 +52,7 @@ final class StructureTest {
     void readsStoredFreelist(int free) throws Exception {
         var file = SnapshotBuilder.small().freelist(free).build().write(directory);
 
-        assertThat(Reading.sound(file).keys()).isEqualTo(11);
+        assertThat(SnapshotChecks.intact(file).keys()).isEqualTo(11);
     }
 
     @Test
@@ -93,7 +93,7 @@ final class StructureTest {
     void detectsFreelistPointerToOtherPageType() throws Exception {
         var file = SnapshotBuilder.small().build();
         long root = file.rootOffset() / 4096;
-        file.setLong(48, root).setLong(4096 + 48, root).sealMeta();
+        file.setLong(48, root).setLong(4096 + 48, root).fixMetaChecksums();
 
         refuses(file, Kind.FREELIST_INVALID);
     }
@@ -167,7 +167,7 @@ final class StructureTest {
             file.setInt(offset + 16, 16).setInt(offset + 20, 1).setLong(offset + 24, pages + i + 1);
         }
         long end = (long) pages + levels;
-        file.setLong(56, end).setLong(4096 + 56, end).sealMeta();
+        file.setLong(56, end).setLong(4096 + 56, end).fixMetaChecksums();
         file.setLong(file.bucketOffset("key"), pages).appendTrailer();
 
         refuses(file, Kind.TREE_TOO_DEEP);
@@ -341,7 +341,7 @@ final class StructureTest {
     void reportsMissingBucketByName(String bucket) throws Exception {
         var file = SnapshotBuilder.small().without(bucket).build().write(directory);
 
-        assertThat(Reading.findings(file))
+        assertThat(SnapshotChecks.findings(file))
                 .singleElement()
                 .satisfies(finding -> {
                     assertThat(finding.kind()).isEqualTo(Kind.BUCKET_MISSING);
@@ -353,7 +353,7 @@ final class StructureTest {
         Assertions.assertTimeoutPreemptively(
                 Duration.ofSeconds(30),
                 () ->
-                        assertThat(Reading.kinds(file.sealTrailer().write(directory)))
+                        assertThat(SnapshotChecks.kinds(file.fixTrailer().write(directory)))
                                 .containsExactly(kind));
     }
 }

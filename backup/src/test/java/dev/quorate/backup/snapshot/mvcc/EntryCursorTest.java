@@ -3,8 +3,8 @@ package dev.quorate.backup.snapshot.mvcc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.quorate.backup.snapshot.Reading;
 import dev.quorate.backup.snapshot.SnapshotBuilder;
+import dev.quorate.backup.snapshot.SnapshotChecks;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.bolt.Corruption;
 import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
@@ -160,7 +160,7 @@ final class EntryCursorTest {
                         .record("key", SnapshotBuilder.revision(16, 0), encoded.toByteArray(), 0)
                         .build();
 
-        assertThat(Reading.sound(file.write(directory)).keys()).isEqualTo(12);
+        assertThat(SnapshotChecks.intact(file.write(directory)).keys()).isEqualTo(12);
     }
 
     @Test
@@ -170,7 +170,7 @@ final class EntryCursorTest {
                         .record("key", SnapshotBuilder.revision(1_000, 0), new byte[0], 0)
                         .build();
 
-        var report = Reading.sound(file.write(directory));
+        var report = SnapshotChecks.intact(file.write(directory));
 
         assertThat(report.revision()).isEqualTo(1_000);
         assertThat(report.keys()).isEqualTo(11);
@@ -181,7 +181,7 @@ final class EntryCursorTest {
     void warnsAboutDeletionOfUnknownKey() throws Exception {
         var file = SnapshotBuilder.small().delete(16, 0, "never").build();
 
-        var report = Reading.sound(file.write(directory));
+        var report = SnapshotChecks.intact(file.write(directory));
 
         assertThat(report.keys()).isEqualTo(11);
         assertThat(report.warnings())
@@ -192,10 +192,10 @@ final class EntryCursorTest {
     @Test
     void warnsAboutInconsistentVersions() throws Exception {
         var again = SnapshotBuilder.small().put(16, 0, "key/5", 16, 1, "born twice").build();
-        assertThat(Reading.sound(again.write(directory)).warnings()).hasSize(1);
+        assertThat(SnapshotChecks.intact(again.write(directory)).warnings()).hasSize(1);
 
         var unborn = SnapshotBuilder.small().put(16, 0, "new", 3, 2, "never born").build();
-        assertThat(Reading.sound(unborn.write(directory)).warnings()).hasSize(1);
+        assertThat(SnapshotChecks.intact(unborn.write(directory)).warnings()).hasSize(1);
     }
 
     @Test
@@ -227,6 +227,6 @@ final class EntryCursorTest {
     private void refusesEntry(byte[] name, byte[] encoded, Kind kind) throws Exception {
         var file = SnapshotBuilder.small().record("key", name, encoded, 0).build();
 
-        assertThat(Reading.kinds(file.write(directory))).containsExactly(kind);
+        assertThat(SnapshotChecks.kinds(file.write(directory))).containsExactly(kind);
     }
 }

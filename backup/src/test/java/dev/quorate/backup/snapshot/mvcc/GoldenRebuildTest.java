@@ -74,9 +74,7 @@ final class GoldenRebuildTest {
                         assertThat(file.hashKv(0, sample.compactRevision()))
                                 .isInstanceOfSatisfying(
                                         HashKv.Hash.class,
-                                        hash ->
-                                                assertThat(hash.agreesWith(sample.answer()))
-                                                        .isTrue());
+                                        hash -> assertThat(hash.matches(sample.answer())).isTrue());
                     }
                     assertThat(rebuilt.report().state().compacting()).isFalse();
                 }
@@ -96,7 +94,7 @@ final class GoldenRebuildTest {
                             .isInstanceOfSatisfying(
                                     HashKv.Hash.class,
                                     value ->
-                                            assertThat(value.agreesWith(sample.answer()))
+                                            assertThat(value.matches(sample.answer()))
                                                     .as("%s", sample)
                                                     .isTrue());
                 }

@@ -2,8 +2,8 @@ package dev.quorate.backup.snapshot.mvcc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.snapshot.Reading;
 import dev.quorate.backup.snapshot.SnapshotBuilder;
+import dev.quorate.backup.snapshot.SnapshotChecks;
 import dev.quorate.backup.snapshot.SnapshotFile;
 
 import org.junit.jupiter.api.Test;
@@ -42,7 +42,7 @@ final class HashKvTest {
         var history = new RandomHistory(new Random(9), 20_000, 9_000);
         var file = history.builder().leafRecordsMax(30).build().write(directory);
 
-        var report = Reading.sound(file);
+        var report = SnapshotChecks.intact(file);
         assertThat(report.keys()).isEqualTo(history.keysAlive());
         try (var snapshot = SnapshotFile.open(file)) {
             for (long compact : new long[] {1, 700, 9_000, history.revision()}) {
@@ -72,7 +72,7 @@ final class HashKvTest {
     @Test
     void reportsHashAtFileRevision() throws Exception {
         var file = SnapshotBuilder.small().compacted(5, 5).build().write(directory);
-        var report = Reading.sound(file);
+        var report = SnapshotChecks.intact(file);
 
         try (var snapshot = SnapshotFile.open(file)) {
             assertThat(snapshot.hashKv(0, 5))

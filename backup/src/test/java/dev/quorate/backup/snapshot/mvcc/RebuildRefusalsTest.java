@@ -71,7 +71,7 @@ final class RebuildRefusalsTest {
     void rejectsMissingRevision() {
         var refusal = refusal(without(change -> change.main() == 20));
 
-        assertThat(refusal.reason()).isEqualTo(Reason.EVENTS_HOLE);
+        assertThat(refusal.reason()).isEqualTo(Reason.EVENTS_GAP);
         assertThat(refusal).hasMessageStartingWith("revision 21.0 follows 19.");
     }
 
@@ -79,7 +79,7 @@ final class RebuildRefusalsTest {
     void rejectsMissingFirstRevision() {
         var refusal = refusal(without(change -> change.main() == BASE + 1));
 
-        assertThat(refusal.reason()).isEqualTo(Reason.EVENTS_HOLE);
+        assertThat(refusal.reason()).isEqualTo(Reason.EVENTS_GAP);
         assertThat(refusal).hasMessageContaining("snapshot revision 12");
     }
 
@@ -90,8 +90,8 @@ final class RebuildRefusalsTest {
         var first = refusal(without(change -> change.main() == several && change.sub() == 0));
         var middle = refusal(without(change -> change.main() == several && change.sub() == 1));
 
-        assertThat(first.reason()).isEqualTo(Reason.EVENTS_HOLE);
-        assertThat(middle.reason()).isEqualTo(Reason.EVENTS_HOLE);
+        assertThat(first.reason()).isEqualTo(Reason.EVENTS_GAP);
+        assertThat(middle.reason()).isEqualTo(Reason.EVENTS_GAP);
     }
 
     @Test
@@ -104,7 +104,7 @@ final class RebuildRefusalsTest {
                     return swapped;
                 });
 
-        assertThat(refusal.reason()).isEqualTo(Reason.EVENTS_HOLE);
+        assertThat(refusal.reason()).isEqualTo(Reason.EVENTS_GAP);
     }
 
     @Test
@@ -117,7 +117,7 @@ final class RebuildRefusalsTest {
                     return doubled;
                 });
 
-        assertThat(refusal.reason()).isEqualTo(Reason.EVENTS_HOLE);
+        assertThat(refusal.reason()).isEqualTo(Reason.EVENTS_GAP);
     }
 
     @Test

@@ -2,8 +2,8 @@ package dev.quorate.backup.snapshot.rebuild;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.snapshot.Reading;
 import dev.quorate.backup.snapshot.SnapshotBuilder;
+import dev.quorate.backup.snapshot.SnapshotChecks;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.mvcc.ListedEvents;
 import dev.quorate.backup.snapshot.mvcc.RandomHistory;
@@ -218,7 +218,7 @@ final class RebuildTest {
         var target = directory.resolve("rebuilt.db");
         Files.deleteIfExists(target);
         var rebuilt = plan.writeTo(target);
-        assertThat(Reading.sound(target)).isEqualTo(rebuilt.report());
+        assertThat(SnapshotChecks.intact(target)).isEqualTo(rebuilt.report());
         return rebuilt;
     }
 

@@ -20,7 +20,7 @@ class S3ConnectionTest {
     private static void serve(ServerSocket server) {
         var answer =
                 "HTTP/1.1 200 OK\r\nContent-Type: application/xml\r\nContent-Length: %d\r\n\r\n%s"
-                        .formatted(LocalS3.NOTHING.length(), LocalS3.NOTHING);
+                        .formatted(LocalS3.EMPTY_LISTING.length(), LocalS3.EMPTY_LISTING);
         try (var socket = server.accept()) {
             var asked = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
             for (var line = asked.readLine(); line != null; line = asked.readLine()) {

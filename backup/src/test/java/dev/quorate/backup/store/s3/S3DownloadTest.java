@@ -14,7 +14,7 @@ import java.io.InterruptedIOException;
 class S3DownloadTest {
     @Test
     void throwsInterruptedIoExceptionWhenInterrupted() throws Exception {
-        var server = LocalS3.serve(() -> LocalS3.NOTHING);
+        var server = LocalS3.serve(() -> LocalS3.EMPTY_LISTING);
         try (var store = LocalS3.open(server.getAddress().getPort());
                 var in = store.open(new ObjectKey("dev/one"), 0)) {
             assertThat(in.read()).isEqualTo('<');

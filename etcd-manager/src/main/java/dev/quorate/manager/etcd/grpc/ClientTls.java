@@ -15,14 +15,13 @@ import java.util.List;
 /// The TLS files for connecting to members. They are read again for each new connection, so a
 /// renewed certificate needs no restart.
 ///
-/// @param authorities PEM file with the CA certificates that are trusted to sign server
-///   certificates
+/// @param caBundle PEM file with the CA certificates that are trusted to sign server certificates
 /// @param certificate PEM file with the client certificate
 /// @param key PEM file with its PKCS#8 private key
-public record ClientTls(Path authorities, Path certificate, Path key) {
+public record ClientTls(Path caBundle, Path certificate, Path key) {
     /// @throws EtcdException of kind `UNTRUSTED` if a file cannot be used
     SslContext context() throws EtcdException {
-        for (var file : List.of(authorities, certificate, key)) {
+        for (var file : List.of(caBundle, certificate, key)) {
             if (!Files.isReadable(file)) {
                 throw new EtcdException(
                         EtcdException.Kind.UNTRUSTED, "cannot read %s".formatted(file));
@@ -30,14 +29,14 @@ public record ClientTls(Path authorities, Path certificate, Path key) {
         }
         try {
             return Http2Tls.configure(SslContextBuilder.forClient())
-                    .trustManager(Tls.trustManager(authorities))
+                    .trustManager(Tls.trustManager(caBundle))
                     .keyManager(Tls.keyManager(certificate, key))
                     .build();
         } catch (IOException | OperatorException e) {
             throw new EtcdException(
                     EtcdException.Kind.UNTRUSTED,
                     "cannot use certificate %s with key %s and CA bundle %s: %s"
-                            .formatted(certificate, key, authorities, GrpcFailures.reason(e)),
+                            .formatted(certificate, key, caBundle, GrpcFailures.reason(e)),
                     e);
         }
     }

@@ -46,7 +46,7 @@ public final class GrpcEtcd implements Etcd {
     @Override
     public EndpointProbe probe(Endpoint endpoint, Duration deadline) throws InterruptedException {
         try {
-            return new ProbeCalls(endpoint, deadline).ask(channels.to(endpoint));
+            return new ProbeCalls(endpoint, deadline).run(channels.to(endpoint));
         } catch (EtcdException e) {
             return EndpointProbe.unanswered(GrpcFailures.reason(e));
         }

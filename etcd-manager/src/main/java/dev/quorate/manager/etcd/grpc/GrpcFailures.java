@@ -43,16 +43,16 @@ final class GrpcFailures {
     /// quorum or the store has responded (`server/etcdserver/v3_server.go`, Range). `etcdctl
     /// endpoint health` relies on the same order.
     static boolean isDeniedByServer(Status status) {
-        var words = words(status);
-        return words.equals("etcdserver: permission denied")
-                || words.equals("etcdserver: user name is empty")
-                || words.equals("etcdserver: user name not found")
+        var errorText = errorText(status);
+        return errorText.equals("etcdserver: permission denied")
+                || errorText.equals("etcdserver: user name is empty")
+                || errorText.equals("etcdserver: user name not found")
                 // Before 3.6, Maintenance calls use this prefix, with code UNKNOWN.
-                || words.startsWith("auth: ");
+                || errorText.startsWith("auth: ");
     }
 
     static EtcdException.Kind kind(Status status) {
-        var words = words(status);
+        var errorText = errorText(status);
         if (isDeniedByServer(status)) {
             return EtcdException.Kind.DENIED;
         }
@@ -61,7 +61,7 @@ final class GrpcFailures {
             case UNAUTHENTICATED, PERMISSION_DENIED -> EtcdException.Kind.DENIED;
             case OUT_OF_RANGE -> EtcdException.Kind.OUT_OF_RANGE;
             case UNIMPLEMENTED -> EtcdException.Kind.UNSUPPORTED;
-            case UNAVAILABLE -> unavailable(status, words);
+            case UNAVAILABLE -> unavailable(status, errorText);
             case OK,
                     CANCELLED,
                     UNKNOWN,
@@ -77,14 +77,14 @@ final class GrpcFailures {
         };
     }
 
-    private static EtcdException.Kind unavailable(Status status, String words) {
-        if (words.startsWith("etcdserver: request timed out")) {
+    private static EtcdException.Kind unavailable(Status status, String errorText) {
+        if (errorText.startsWith("etcdserver: request timed out")) {
             return EtcdException.Kind.DEADLINE;
         }
-        if (words.equals("etcdserver: server stopped")) {
+        if (errorText.equals("etcdserver: server stopped")) {
             return EtcdException.Kind.UNREACHABLE;
         }
-        if (words.startsWith("etcdserver: ")) {
+        if (errorText.startsWith("etcdserver: ")) {
             return EtcdException.Kind.OTHER;
         }
         var causes = causes(status).toList();
@@ -103,7 +103,7 @@ final class GrpcFailures {
     }
 
     /// Returns the error text from etcd or the transport; never empty.
-    static String words(Status status) {
+    static String errorText(Status status) {
         var deepest = causes(status).reduce((earlier, later) -> later).map(GrpcFailures::reason);
         var description =
                 Optional.ofNullable(status.getDescription()).filter(text -> !text.isBlank());
@@ -125,10 +125,10 @@ final class GrpcFailures {
                     status.getCode() == Status.Code.DEADLINE_EXCEEDED
                             ? "%s: %s timed out after %s"
                                     .formatted(where, call, Text.duration(deadline))
-                            : "%s: %s: %s".formatted(where, call, words(status));
-            case UNREACHABLE -> "cannot reach %s: %s".formatted(where, words(status));
+                            : "%s: %s: %s".formatted(where, call, errorText(status));
+            case UNREACHABLE -> "cannot reach %s: %s".formatted(where, errorText(status));
             case UNTRUSTED, DENIED, OUT_OF_RANGE, OTHER ->
-                    "%s: %s: %s".formatted(where, call, words(status));
+                    "%s: %s: %s".formatted(where, call, errorText(status));
             case UNSUPPORTED ->
                     "%s: %s is not supported by this etcd version".formatted(where, call);
         };

@@ -121,15 +121,15 @@ public final class KeyValueClient implements AutoCloseable {
     ///
     /// @param version the number of puts since the key was created
     /// @param lease the key's lease, or 0
-    public record Held(
+    public record Entry(
             byte[] key,
             byte[] value,
             long createRevision,
             long modRevision,
             long version,
             long lease) {
-        private static Held of(KeyValue pair) {
-            return new Held(
+        private static Entry of(KeyValue pair) {
+            return new Entry(
                     pair.getKey().getBytes(),
                     pair.getValue().getBytes(),
                     pair.getCreateRevision(),
@@ -140,10 +140,10 @@ public final class KeyValueClient implements AutoCloseable {
     }
 
     /// Looks up a binary key. Returns empty if it does not exist.
-    public Optional<Held> find(byte[] key) throws EtcdException, InterruptedException {
+    public Optional<Entry> find(byte[] key) throws EtcdException, InterruptedException {
         return await("get", keys.get(ByteSequence.from(key))).getKvs().stream()
                 .findFirst()
-                .map(Held::of);
+                .map(Entry::of);
     }
 
     /// Writes a value unless the key was modified concurrently.
@@ -162,7 +162,7 @@ public final class KeyValueClient implements AutoCloseable {
     /// page that is too large is requested again with a smaller limit.
     ///
     /// @param revision must not be compacted
-    public void forEach(long revision, Consumer<Held> consumer)
+    public void forEach(long revision, Consumer<Entry> consumer)
             throws EtcdException, InterruptedException {
         var from = ZERO;
         long limit = PAGE_KEYS_MIN;
@@ -183,7 +183,7 @@ public final class KeyValueClient implements AutoCloseable {
             }
             long bytes = 0;
             for (var pair : page.getKvs()) {
-                var held = Held.of(pair);
+                var held = Entry.of(pair);
                 bytes += held.key().length + held.value().length;
                 consumer.accept(held);
             }

@@ -76,7 +76,7 @@ final class MembershipErrors {
     }
 
     private static Optional<Refusal> refusal(Status status) {
-        var words = GrpcFailures.words(status);
+        var words = GrpcFailures.errorText(status);
         if (words.equals(NO_LEARNER)) {
             return Optional.empty();
         }

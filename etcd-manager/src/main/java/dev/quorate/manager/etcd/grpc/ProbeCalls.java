@@ -36,7 +36,7 @@ final class ProbeCalls {
         }
     }
 
-    EndpointProbe ask(Channel channel) throws InterruptedException {
+    EndpointProbe run(Channel channel) throws InterruptedException {
         var options = GrpcEtcd.within(deadline);
         List<Callable<Part>> calls =
                 List.of(

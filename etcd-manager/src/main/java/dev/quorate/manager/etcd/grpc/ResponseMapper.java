@@ -39,8 +39,8 @@ final class ResponseMapper {
     /// which is local. The Alarm call would append a Raft entry for each probe and fail without
     /// quorum.
     static List<String> alarms(EndpointProbe.Status status) {
-        return Alarm.among(status.errors()).stream()
-                .filter(alarm -> alarm.concerns(status.member()))
+        return Alarm.parseAll(status.errors()).stream()
+                .filter(alarm -> alarm.appliesTo(status.member()))
                 .map(Alarm::name)
                 .distinct()
                 .sorted()

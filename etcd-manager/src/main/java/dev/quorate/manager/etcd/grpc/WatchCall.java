@@ -89,7 +89,7 @@ final class WatchCall implements WatchStream {
                     EtcdException.Kind.OTHER,
                     "%s: the first watch response did not confirm the watch".formatted(endpoint));
         }
-        if (created.get().message() instanceof Message.Cancelled) {
+        if (created.get().message() instanceof Message.Canceled) {
             lock.lock();
             try {
                 queue.addFirst(created.get());

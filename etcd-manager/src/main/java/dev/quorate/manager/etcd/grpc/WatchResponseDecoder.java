@@ -91,7 +91,7 @@ record WatchResponseDecoder(boolean created, Message message, int bytes) {
         return new WatchResponseDecoder(
                 created,
                 canceled
-                        ? new Message.Cancelled(compactRevision, reason)
+                        ? new Message.Canceled(compactRevision, reason)
                         : changes.isEmpty()
                                 ? new Message.Progress(revision)
                                 : new Message.Changed(changes, fragment),

@@ -21,7 +21,7 @@ final class DataInstaller {
 
     /// Atomically installs a directory as `member` in a data directory that has none. The source is
     /// moved if it is on the same file system, and copied otherwise.
-    static void place(MemberPaths paths, Path prepared) throws IOException {
+    static void install(MemberPaths paths, Path prepared) throws IOException {
         try (var _ = DirectoryLock.take(paths, "install restored data")) {
             var occupied = Files.exists(paths.member(), NOFOLLOW_LINKS);
             if (occupied && !Files.exists(prepared)) {

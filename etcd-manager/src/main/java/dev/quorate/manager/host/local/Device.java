@@ -26,7 +26,7 @@ record Device(long number) {
     /// mount table shows this; permission checks still report it as writable.
     ///
     /// @param mounts a file in the format of `/proc/self/mountinfo`
-    boolean givenUp(Path mounts) throws IOException {
+    boolean isEmergencyReadOnly(Path mounts) throws IOException {
         var self = " %s ".formatted(this);
         return Files.readAllLines(mounts, StandardCharsets.ISO_8859_1).stream()
                 .anyMatch(line -> line.contains(self) && line.contains("emergency_ro"));

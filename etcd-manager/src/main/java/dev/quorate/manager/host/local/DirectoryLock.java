@@ -51,7 +51,7 @@ final class DirectoryLock implements AutoCloseable {
                 "Nothing was moved.",
                 "%s\nfuser -v '%s'  # shows the process that holds the lock"
                         .formatted(
-                                IdentityFile.toStop(paths)
+                                IdentityFile.stopCommand(paths)
                                         .orElse("wait for the process to exit, or stop it"),
                                 paths.lock()));
     }

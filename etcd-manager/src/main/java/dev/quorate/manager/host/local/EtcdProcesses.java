@@ -16,7 +16,7 @@ public record EtcdProcesses(Path directory) {
     /// Kills the processes.
     ///
     /// @return whether all of them exited before the deadline
-    public boolean end(Duration deadline) throws IOException, InterruptedException {
+    public boolean killAll(Duration deadline) throws IOException, InterruptedException {
         var processes = new ProcessTable();
         return Await.until(
                 deadline,

@@ -23,7 +23,7 @@ public final class IdentityFile {
             return new MemberRecord.Absent();
         }
         if (!Files.isRegularFile(file)) {
-            return new MemberRecord.Damaged("not a regular file");
+            return new MemberRecord.Corrupt("not a regular file");
         }
         return IdentityFormat.read(Files.readAllBytes(file));
     }
@@ -54,7 +54,7 @@ public final class IdentityFile {
     /// Records that a member has joined, unless the directory now belongs to another member.
     ///
     /// @throws OperatorException if the existing record belongs to another member
-    static void latch(Path file, IdentityRecord identity) throws IOException {
+    static void recordJoined(Path file, IdentityRecord identity) throws IOException {
         if (read(file) instanceof MemberRecord.Present(var existing)
                 && !existing.member().equals(identity.member())) {
             throw occupied(
@@ -76,7 +76,7 @@ public final class IdentityFile {
 
     /// Returns the command that stops the member of a data directory, or empty if no record
     /// identifies the member.
-    static Optional<String> toStop(MemberPaths paths) throws IOException {
+    static Optional<String> stopCommand(MemberPaths paths) throws IOException {
         return read(paths.identityRecord()) instanceof MemberRecord.Present(var known)
                 ? Optional.of(
                         "quorate member stop %s -c %s".formatted(known.member(), known.cluster()))
@@ -90,7 +90,7 @@ public final class IdentityFile {
         switch (read(file)) {
             case MemberRecord.Absent() -> {}
             case MemberRecord.Present(_) -> {}
-            case MemberRecord.Damaged(var problem) ->
+            case MemberRecord.Corrupt(var problem) ->
                     throw refused(
                             file,
                             identity,

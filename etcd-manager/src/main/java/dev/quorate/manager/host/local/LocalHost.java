@@ -152,7 +152,7 @@ public final class LocalHost implements Host {
         }
         for (var place : List.of(paths.dataDir(), paths.parent())) {
             if (Files.exists(place)
-                    && (!Files.isWritable(place) || Device.of(place).givenUp(MOUNTS))) {
+                    && (!Files.isWritable(place) || Device.of(place).isEmergencyReadOnly(MOUNTS))) {
                 return true;
             }
         }
@@ -168,9 +168,9 @@ public final class LocalHost implements Host {
             case PERMITTED, PLACED -> IdentityFile.permit(paths, identity);
             case STARTED -> IdentityFile.write(paths.identityRecord(), identity);
             case JOINED ->
-                    IdentityFile.latch(
+                    IdentityFile.recordJoined(
                             paths.identityRecord(),
-                            identity.on(Device.of(paths.dataDir()).number()));
+                            identity.withDevice(Device.of(paths.dataDir()).number()));
         }
     }
 
@@ -219,12 +219,12 @@ public final class LocalHost implements Host {
 
     @Override
     public Optional<Path> quarantine(HostSpec host, String reason) throws IOException {
-        return quarantine.setAside(MemberPaths.of(host), reason);
+        return quarantine.quarantine(MemberPaths.of(host), reason);
     }
 
     @Override
-    public void place(HostSpec host, Path preparedMember) throws IOException {
-        DataInstaller.place(MemberPaths.of(host), preparedMember);
+    public void installData(HostSpec host, Path preparedMember) throws IOException {
+        DataInstaller.install(MemberPaths.of(host), preparedMember);
     }
 
     /// Returns the last lines of the member's log, newest last, with control characters replaced by
@@ -237,12 +237,12 @@ public final class LocalHost implements Host {
 
     /// Rotates the log of a running member if it is too large. Only one process at a time may call
     /// this.
-    public void shortenLog(HostSpec host) throws IOException {
-        new MemberLog(MemberPaths.of(host)).shorten();
+    public void rotateLog(HostSpec host) throws IOException {
+        new MemberLog(MemberPaths.of(host)).rotate();
     }
 
     /// Lists the member's quarantined data, oldest first.
-    public List<QuarantinedData> asides(HostSpec host) throws IOException {
+    public List<QuarantinedData> listQuarantined(HostSpec host) throws IOException {
         return quarantine.list(MemberPaths.of(host));
     }
 
@@ -250,7 +250,7 @@ public final class LocalHost implements Host {
     ///
     /// @param name as returned by [QuarantinedData#name()]
     /// @throws OperatorException if there is no such directory, or etcd is running on it
-    public void purgeAside(HostSpec host, String name) throws IOException {
+    public void purgeQuarantined(HostSpec host, String name) throws IOException {
         quarantine.purge(MemberPaths.of(host), name);
     }
 
@@ -274,7 +274,7 @@ public final class LocalHost implements Host {
         if (member.isPresent()) {
             return member;
         }
-        var guard = processes.guard(paths).map(StartGuard::etcdToBe);
+        var guard = processes.guard(paths).map(StartGuard::asEtcdProcess);
         return guard.isPresent() ? guard : processes.member(paths);
     }
 

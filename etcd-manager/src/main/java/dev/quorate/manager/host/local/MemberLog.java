@@ -53,7 +53,7 @@ final class MemberLog {
     /// continues at the new end. Only lines written between the copy and the truncation are lost;
     /// an interruption may duplicate lines. If the disk has no room for a copy, the log is
     /// discarded to leave the space to the member.
-    void shorten() throws IOException {
+    void rotate() throws IOException {
         if (size() <= ROTATE_ABOVE_BYTES) {
             return;
         }

@@ -55,7 +55,7 @@ final class Quarantine {
 
     /// @return the quarantine directory, or empty if there was no data and no record
     /// @throws OperatorException if the data is in use or cannot be moved
-    Optional<Path> setAside(MemberPaths paths, String reason) throws IOException {
+    Optional<Path> quarantine(MemberPaths paths, String reason) throws IOException {
         try {
             return move(paths, reason);
         } catch (ClosedByInterruptException interrupted) {
@@ -73,7 +73,7 @@ final class Quarantine {
                         paths.dataDir(),
                         user.get(),
                         "quarantine the data",
-                        IdentityFile.toStop(paths).orElseGet(() -> killCommand(user.get())));
+                        IdentityFile.stopCommand(paths).orElseGet(() -> killCommand(user.get())));
             }
             var hasData = !Files.notExists(paths.member(), NOFOLLOW_LINKS);
             var record = recordBytes(paths.identityRecord());

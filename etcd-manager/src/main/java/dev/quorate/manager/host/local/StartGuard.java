@@ -60,7 +60,7 @@ final class StartGuard {
     }
 
     /// Returns the etcd process that a guard will become, by parsing the arguments from [#command].
-    static ProcessTable.Entry etcdToBe(ProcessTable.Entry guard) {
+    static ProcessTable.Entry asEtcdProcess(ProcessTable.Entry guard) {
         var arguments = guard.commandLine();
         var script =
                 IntStream.range(0, arguments.size())

@@ -10,11 +10,11 @@ import java.util.concurrent.ConcurrentHashMap;
 /// Caches the last Raft log index of stopped members. Their WAL does not change, and its last
 /// segment has up to 64 MB, so it is read only once while the member is down.
 final class WalIndexCache {
-    private final Reading reading;
+    private final SegmentReader reading;
     private final Map<Path, Read> known = new ConcurrentHashMap<>();
 
     /// Reads the last index from a segment.
-    interface Reading {
+    interface SegmentReader {
         long lastIndexIn(Path segment) throws IOException;
     }
 
@@ -22,7 +22,7 @@ final class WalIndexCache {
     ///   time
     private record Read(Path segment, Map<String, Object> version, long lastIndex) {}
 
-    WalIndexCache(Reading reading) {
+    WalIndexCache(SegmentReader reading) {
         this.reading = reading;
     }
 

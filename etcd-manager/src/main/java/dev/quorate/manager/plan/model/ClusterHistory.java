@@ -16,14 +16,14 @@ import java.util.Optional;
 /// @param appliedIndexes the highest applied index observed for each member ID
 /// @param namesUsed the number of member names that this cluster has used
 /// @param incarnation identifies the create or restore that the running cluster descends from
-/// @param vigil the state that automatic repair depends on
+/// @param remediation the state that automatic repair depends on
 public record ClusterHistory(
         Optional<OpenOperation> open,
         List<Join> joins,
         Map<MemberId, Long> appliedIndexes,
         int namesUsed,
         String incarnation,
-        RemediationState vigil) {
+        RemediationState remediation) {
     public ClusterHistory {
         joins = List.copyOf(joins);
         appliedIndexes = Map.copyOf(appliedIndexes);
@@ -41,12 +41,12 @@ public record ClusterHistory(
     /// Returns a copy in which the daemon runs the open operation.
     public ClusterHistory unattended() {
         return new ClusterHistory(
-                open.map(OpenOperation::leftToTheDaemon),
+                open.map(OpenOperation::asUnattended),
                 joins,
                 appliedIndexes,
                 namesUsed,
                 incarnation,
-                vigil);
+                remediation);
     }
 
     public ClusterHistory with(RemediationState other) {
@@ -100,7 +100,7 @@ public record ClusterHistory(
                     intent instanceof Intent.Repair);
         }
 
-        private OpenOperation leftToTheDaemon() {
+        private OpenOperation asUnattended() {
             return new OpenOperation(id, intent, openedAt, lastEffectAt, starts, joins, true);
         }
     }
@@ -111,7 +111,7 @@ public record ClusterHistory(
     public record Join(String host, String member, String peerUrl, Optional<MemberId> id) {}
 
     /// Finds the request that added a learner, by ID or, if etcd's response was lost, by peer URL.
-    public Optional<Join> explaining(Member learner) {
+    public Optional<Join> joinOf(Member learner) {
         return joins.reversed().stream()
                 .filter(join ->
                         join.id().isPresent()

@@ -29,17 +29,17 @@ public sealed interface Decision {
     /// The operation must not continue.
     ///
     /// @param code a stable identifier, such as `QUORUM_LOST`
-    /// @param hazard the risk or obstacle
+    /// @param problem the risk or obstacle
     /// @param remedy the next commands or instructions for the operator, one per line
-    /// @param waited true if a wait timed out, so that a retry may succeed
-    record Refuse(ErrorCode code, String hazard, String remedy, boolean waited)
+    /// @param timedOut true if a wait timed out, so that a retry may succeed
+    record Refuse(ErrorCode code, String problem, String remedy, boolean timedOut)
             implements Decision {
-        public Refuse(ErrorCode code, String hazard, String remedy) {
-            this(code, hazard, remedy, false);
+        public Refuse(ErrorCode code, String problem, String remedy) {
+            this(code, problem, remedy, false);
         }
 
-        public Refuse afterWaiting() {
-            return new Refuse(code, hazard, remedy, true);
+        public Refuse afterTimeout() {
+            return new Refuse(code, problem, remedy, true);
         }
     }
 }

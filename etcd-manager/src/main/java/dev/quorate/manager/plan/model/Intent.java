@@ -48,11 +48,11 @@ public sealed interface Intent {
     /// @param onto the host for the new member; empty for the old member's host or the first
     ///   suitable host
     @JsonTypeName("Replace")
-    record Replace(MemberId victim, Optional<String> onto) implements Intent {}
+    record Replace(MemberId target, Optional<String> onto) implements Intent {}
 
     /// Removes one member. The member count in the spec has already been lowered.
     @JsonTypeName("Remove")
-    record Remove(MemberId victim) implements Intent {}
+    record Remove(MemberId target) implements Intent {}
 
     /// Promotes a learner, even if it was added outside Quorate.
     @JsonTypeName("Promote")
@@ -65,17 +65,17 @@ public sealed interface Intent {
         }
     }
 
-    /// @param accepted whether the operator has accepted a loss of quorum
+    /// @param outageAccepted whether the operator has accepted a loss of quorum
     @JsonTypeName("Stop")
-    record Stop(List<String> hosts, boolean accepted) implements Intent {
+    record Stop(List<String> hosts, boolean outageAccepted) implements Intent {
         public Stop {
             hosts = List.copyOf(hosts);
         }
     }
 
-    /// @param accepted whether the operator has accepted an outage, as with a single voter
+    /// @param outageAccepted whether the operator has accepted an outage, as with a single voter
     @JsonTypeName("Restart")
-    record Restart(List<String> hosts, boolean accepted) implements Intent {
+    record Restart(List<String> hosts, boolean outageAccepted) implements Intent {
         public Restart {
             hosts = List.copyOf(hosts);
         }
@@ -92,7 +92,7 @@ public sealed interface Intent {
 
     /// Returns the initial members of a new cluster, or an empty list if the cluster already
     /// exists.
-    default List<Placement> founders() {
+    default List<Placement> initialMembers() {
         return switch (this) {
             case Create(var _, var placements) -> placements;
             case Restore(var _, var placements) -> placements;
@@ -111,7 +111,7 @@ public sealed interface Intent {
     }
 
     /// Returns whether this intent brings the number of voters to the count in the spec.
-    default boolean sizes() {
+    default boolean setsVoterCount() {
         return switch (this) {
             case Create _, Restore _, Reconcile _, Replace _, Remove _ -> true;
             case Repair _, Promote _, Start _, Stop _, Restart _, MoveLeader _, Destroy _ -> false;

@@ -13,9 +13,9 @@ import java.util.TreeMap;
 
 /// The condition of an unhealthy member and how long it has been observed.
 ///
-/// @param lasting observed time only. Wall clock jumps and unmonitored periods do not count, so a
+/// @param duration observed time only. Wall clock jumps and unmonitored periods do not count, so a
 ///   grace period can end late but never early.
-public record MemberCondition(Kind kind, Duration lasting) {
+public record MemberCondition(Kind kind, Duration duration) {
     /// The most that the interval between two observations can add to a duration.
     public static final Duration GAP_MAX = Duration.ofSeconds(5);
 
@@ -31,7 +31,7 @@ public record MemberCondition(Kind kind, Duration lasting) {
         /// The data is present, but no process is running.
         DOWN,
         /// The process is running but does not serve requests.
-        SILENT,
+        UNRESPONSIVE,
         /// The host's contents do not belong to this member, or the spec has no host for it.
         IDENTITY_MISMATCH,
         UNSTARTED,
@@ -43,7 +43,7 @@ public record MemberCondition(Kind kind, Duration lasting) {
     ///
     /// @param seen the highest applied index of each member before this observation
     /// @param elapsed the monotonic time since the previous observation
-    public static Map<MemberId, MemberCondition> after(
+    public static Map<MemberId, MemberCondition> update(
             Map<MemberId, MemberCondition> before,
             ClusterView view,
             Map<MemberId, Long> seen,
@@ -52,7 +52,7 @@ public record MemberCondition(Kind kind, Duration lasting) {
             return before;
         }
         var watched = elapsed.compareTo(GAP_MAX) > 0 ? GAP_MAX : elapsed;
-        var after = new TreeMap<MemberId, MemberCondition>();
+        var update = new TreeMap<MemberId, MemberCondition>();
         for (var member : view.members()) {
             var id = member.member().id();
             kindOf(member, seen, before)
@@ -60,15 +60,15 @@ public record MemberCondition(Kind kind, Duration lasting) {
                         var known =
                                 Optional.ofNullable(before.get(id))
                                         .filter(was -> was.kind() == kind);
-                        after.put(
+                        update.put(
                                 id,
                                 new MemberCondition(
                                         kind,
-                                        known.map(was -> was.lasting().plus(watched))
+                                        known.map(was -> was.duration().plus(watched))
                                                 .orElse(Duration.ZERO)));
                     });
         }
-        return Map.copyOf(after);
+        return Map.copyOf(update);
     }
 
     private static Optional<Kind> kindOf(
@@ -79,8 +79,9 @@ public record MemberCondition(Kind kind, Duration lasting) {
                         .filter(HostView::running)
                         .filter(host ->
                                 host.identity().flatMap(DataOwner::id).equals(Optional.of(id)));
-        return RollbackDetector.remembered(id, before)
-                        || running.filter(host -> RollbackDetector.proven(host, seen)).isPresent()
+        return RollbackDetector.knownRolledBack(id, before)
+                        || running.filter(host -> RollbackDetector.logIsBehind(host, seen))
+                                .isPresent()
                 ? Optional.of(Kind.ROLLED_BACK)
                 : of(member);
     }
@@ -89,7 +90,7 @@ public record MemberCondition(Kind kind, Duration lasting) {
         return switch (seen.state()) {
             case HEALTHY -> Optional.empty();
             case LEARNING -> Optional.of(Kind.LEARNING);
-            case UNRESPONSIVE -> Optional.of(Kind.SILENT);
+            case UNRESPONSIVE -> Optional.of(Kind.UNRESPONSIVE);
             case UNSTARTED -> Optional.of(Kind.UNSTARTED);
             case CRASHED -> Optional.of(Kind.DOWN);
             case CORRUPT, LOST -> Optional.of(Kind.DATA_LOST);

@@ -13,23 +13,24 @@ import java.util.stream.Collectors;
 /// Member conditions, recent restarts and replacements, and pause settings that automatic repair
 /// depends on.
 ///
-/// @param ailments the conditions of unhealthy members
+/// @param conditions the conditions of unhealthy members
 /// @param restarts the times of the daemon's restart attempts by host, oldest first
 /// @param stopped the members that an operator stopped and has not started again
 /// @param voters the voters according to the journal
 /// @param replacements the times at which the daemon removed a voter
 /// @param additions the times at which the daemon added a learner that has not been promoted
-/// @param orders the pause and maintenance settings
-/// @param applied the number of voters last applied by a command; empty if the journal has none
+/// @param suspensions the pause and maintenance settings
+/// @param appliedMembers the number of voters last applied by a command; empty if the journal has
+///   none
 public record RemediationState(
-        Map<MemberId, MemberCondition> ailments,
+        Map<MemberId, MemberCondition> conditions,
         Map<String, List<Instant>> restarts,
         Set<String> stopped,
         Set<MemberId> voters,
         List<Instant> replacements,
         List<Instant> additions,
-        Suspensions orders,
-        Optional<Integer> applied) {
+        Suspensions suspensions,
+        Optional<Integer> appliedMembers) {
     public static final RemediationState NONE =
             new RemediationState(
                     Map.of(),
@@ -42,7 +43,7 @@ public record RemediationState(
                     Optional.empty());
 
     public RemediationState {
-        ailments = Map.copyOf(ailments);
+        conditions = Map.copyOf(conditions);
         restarts = Map.copyOf(restarts);
         stopped = Set.copyOf(stopped);
         voters = Set.copyOf(voters);
@@ -61,40 +62,40 @@ public record RemediationState(
         }
 
         /// Returns whether a member is in maintenance, even if its host has been renamed.
-        public boolean maintains(String member, Instant now) {
+        public boolean inMaintenance(String member, Instant now) {
             return maintenance.values().stream()
-                    .anyMatch(order -> order.member().equals(member) && order.holds(now));
+                    .anyMatch(order -> order.member().equals(member) && order.activeAt(now));
         }
 
         /// Returns whether a pause or any maintenance window is in effect.
-        public boolean stand(Instant now) {
+        public boolean anyActive(Instant now) {
             return pause.isPresent()
-                    || maintenance.values().stream().anyMatch(order -> order.holds(now));
+                    || maintenance.values().stream().anyMatch(order -> order.activeAt(now));
         }
     }
 
     /// Suspends automatic repair of the whole cluster.
-    public record Pause(String reason, String person, Instant since) {}
+    public record Pause(String reason, String user, Instant since) {}
 
     /// Suspends automatic repair of one member for a limited time.
-    public record Maintenance(String member, String person, Instant since, Instant until) {
-        public boolean holds(Instant now) {
+    public record Maintenance(String member, String user, Instant since, Instant until) {
+        public boolean activeAt(Instant now) {
             return now.isBefore(until);
         }
     }
 
     /// Returns how long a member has had a condition, or zero if it does not have it.
-    public Duration lasting(MemberId id, MemberCondition.Kind kind) {
-        return Optional.ofNullable(ailments.get(id))
+    public Duration durationOf(MemberId id, MemberCondition.Kind kind) {
+        return Optional.ofNullable(conditions.get(id))
                 .filter(condition -> condition.kind() == kind)
-                .map(MemberCondition::lasting)
+                .map(MemberCondition::duration)
                 .orElse(Duration.ZERO);
     }
 
     /// Returns the state after a member's removal.
     public RemediationState without(MemberId removed) {
         return new RemediationState(
-                ailments,
+                conditions,
                 restarts,
                 stopped,
                 voters.stream()
@@ -102,11 +103,11 @@ public record RemediationState(
                         .collect(Collectors.toUnmodifiableSet()),
                 replacements,
                 additions,
-                orders,
-                applied);
+                suspensions,
+                appliedMembers);
     }
 
-    public static long within(List<Instant> times, Duration past, Instant now) {
+    public static long countWithin(List<Instant> times, Duration past, Instant now) {
         return times.stream().filter(at -> at.isAfter(now.minus(past))).count();
     }
 }

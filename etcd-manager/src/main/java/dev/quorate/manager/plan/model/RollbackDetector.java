@@ -4,7 +4,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.Data;
-import dev.quorate.manager.observe.HostView.Trouble;
+import dev.quorate.manager.observe.HostView.ExitCause;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.Map;
@@ -23,49 +23,50 @@ public final class RollbackDetector {
     /// @param seen the highest applied index observed for each member
     /// @param conditions the daemon's conditions, the only evidence once a rolled-back member has
     ///   run and caught up
-    public static ClusterView marked(
+    public static ClusterView markRolledBack(
             ClusterView view, Map<MemberId, Long> seen, Map<MemberId, MemberCondition> conditions) {
-        var hosts = view.hosts().stream().map(host -> marked(host, seen, conditions)).toList();
+        var hosts =
+                view.hosts().stream().map(host -> markRolledBack(host, seen, conditions)).toList();
         return hosts.equals(view.hosts())
                 ? view
                 : new ClusterView(view.at(), view.membership(), hosts);
     }
 
-    private static HostView marked(
+    private static HostView markRolledBack(
             HostView host, Map<MemberId, Long> seen, Map<MemberId, MemberCondition> conditions) {
-        var id = host.identity().filter(record -> !record.ofOthers()).flatMap(DataOwner::id);
+        var id = host.identity().filter(record -> !record.isForeign()).flatMap(DataOwner::id);
         if (id.isEmpty() || host.running() || host.data() != Data.PRESENT) {
             return host;
         }
-        if (proven(host, seen)) {
-            return host.blaming(
-                    new Trouble(
+        if (logIsBehind(host, seen)) {
+            return host.withExitCause(
+                    new ExitCause(
                             true,
                             false,
                             "rolled back: log ends at index %d, but the member had applied index %d"
                                     .formatted(
-                                            host.signs().logEnd().orElseThrow(),
+                                            host.diagnostics().logEnd().orElseThrow(),
                                             seen.get(id.get()))));
         }
-        return remembered(id.get(), conditions)
-                ? host.blaming(
-                        new Trouble(true, false, "rolled back: the member ran with an older log"))
+        return knownRolledBack(id.get(), conditions)
+                ? host.withExitCause(
+                        new ExitCause(true, false, "rolled back: the member ran with an older log"))
                 : host;
     }
 
     /// Returns whether the member's log ends before the highest index it was seen to apply.
-    static boolean proven(HostView host, Map<MemberId, Long> seen) {
+    static boolean logIsBehind(HostView host, Map<MemberId, Long> seen) {
         var known =
                 host.identity()
-                        .filter(record -> !record.ofOthers())
+                        .filter(record -> !record.isForeign())
                         .flatMap(DataOwner::id)
                         .flatMap(id -> Optional.ofNullable(seen.get(id)));
         return known.isPresent()
-                && host.signs().logEnd().isPresent()
-                && host.signs().logEnd().getAsLong() < known.get();
+                && host.diagnostics().logEnd().isPresent()
+                && host.diagnostics().logEnd().getAsLong() < known.get();
     }
 
-    public static boolean remembered(MemberId id, Map<MemberId, MemberCondition> conditions) {
+    public static boolean knownRolledBack(MemberId id, Map<MemberId, MemberCondition> conditions) {
         return Optional.ofNullable(conditions.get(id))
                 .filter(condition -> condition.kind() == MemberCondition.Kind.ROLLED_BACK)
                 .isPresent();

@@ -10,7 +10,7 @@ import dev.quorate.manager.release.InstalledRelease;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.ReleaseProgress;
 import dev.quorate.manager.release.VersionProbe;
-import dev.quorate.manager.release.install.SearchPath.Place;
+import dev.quorate.manager.release.install.SearchPath.Location;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.jspecify.annotations.Nullable;
@@ -102,7 +102,7 @@ public final class EtcdReleases {
         var imported =
                 cache.replace(version, source, progress, reasons)
                         .orElseThrow(() -> invalidImport(version, from, reasons));
-        var holder = source.holder(version);
+        var holder = source.binaryDirectory(version);
         if (holder.isPresent()) {
             var etcd = holder.get().resolve(EtcdBinary.ETCD.fileName()).toRealPath();
             pins.renew(etcd, version, imported.digests());
@@ -140,7 +140,7 @@ public final class EtcdReleases {
     }
 
     private Optional<EtcdBinaries> firstOf(
-            List<Place> candidates, EtcdVersion version, List<String> reasons)
+            List<Location> candidates, EtcdVersion version, List<String> reasons)
             throws IOException, InterruptedException {
         for (var place : candidates) {
             var realPath = place.etcd().toRealPath();
@@ -172,7 +172,7 @@ public final class EtcdReleases {
     }
 
     private static void refuseKnownBad(EtcdVersion version) {
-        version.refusedAsTarget()
+        version.dataLossBug()
                 .ifPresent(reason -> {
                     throw new OperatorException(
                             Failure.REFUSED,
@@ -180,7 +180,7 @@ public final class EtcdReleases {
                             "cannot install etcd %s: %s".formatted(version, reason),
                             "Nothing was installed or changed.",
                             "quorate etcd install %s  # or another newer version"
-                                    .formatted(version.newestKnownOfLine()));
+                                    .formatted(version.newestKnownPatch()));
                 });
     }
 

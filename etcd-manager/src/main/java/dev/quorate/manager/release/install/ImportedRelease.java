@@ -67,7 +67,7 @@ final class ImportedRelease implements BinarySource {
     private String copy(EtcdVersion version, Path release, ReleaseProgress progress)
             throws IOException {
         progress.phase("Copying from " + from);
-        var directory = holder(version).orElse(from);
+        var directory = binaryDirectory(version).orElse(from);
         for (var binary : EtcdBinary.of(version)) {
             var source = directory.resolve(binary.fileName());
             var target = release.resolve(binary.fileName());
@@ -85,8 +85,8 @@ final class ImportedRelease implements BinarySource {
 
     /// Returns the directory that contains etcd: the given one, or its subdirectory named after the
     /// version.
-    Optional<Path> holder(EtcdVersion version) {
-        return SearchPath.holders(from, version).findFirst();
+    Optional<Path> binaryDirectory(EtcdVersion version) {
+        return SearchPath.binaryDirectories(from, version).findFirst();
     }
 
     private Sha256 check(Path copy, Path original) throws IOException {

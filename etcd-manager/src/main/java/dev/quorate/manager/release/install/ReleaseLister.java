@@ -5,7 +5,7 @@ import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.InstalledRelease;
 import dev.quorate.manager.release.InstalledRelease.Pinned;
 import dev.quorate.manager.release.VersionProbe;
-import dev.quorate.manager.release.install.SearchPath.Place;
+import dev.quorate.manager.release.install.SearchPath.Location;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -54,7 +54,7 @@ final class ReleaseLister {
         return List.copyOf(releases);
     }
 
-    private Optional<InstalledRelease> outside(Place place, BinaryInfoCache seen)
+    private Optional<InstalledRelease> outside(Location place, BinaryInfoCache seen)
             throws IOException, InterruptedException {
         try {
             var realPath = place.etcd().toRealPath();

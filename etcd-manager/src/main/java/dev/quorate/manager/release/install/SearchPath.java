@@ -24,7 +24,7 @@ final class SearchPath {
     }
 
     /// A directory that contains a program named etcd, of any version.
-    record Place(ReleaseOrigin origin, Path directory) {
+    record Location(ReleaseOrigin origin, Path directory) {
         Path etcd() {
             return directory.resolve(EtcdBinary.ETCD.fileName());
         }
@@ -37,23 +37,23 @@ final class SearchPath {
 
     /// Returns the candidates for a version: each configured directory, and its subdirectory named
     /// after the version.
-    List<Place> configured(EtcdVersion version) {
+    List<Location> configured(EtcdVersion version) {
         return machine.directories(CONFIGURED).stream()
-                .flatMap(directory -> holders(directory, version))
-                .map(directory -> new Place(ReleaseOrigin.CONFIGURED, directory))
+                .flatMap(directory -> binaryDirectories(directory, version))
+                .map(directory -> new Location(ReleaseOrigin.CONFIGURED, directory))
                 .toList();
     }
 
-    List<Place> onPath() {
+    List<Location> onPath() {
         return machine.directories(PATH).stream()
                 .filter(SearchPath::containsEtcd)
-                .map(directory -> new Place(ReleaseOrigin.ON_PATH, directory))
+                .map(directory -> new Location(ReleaseOrigin.ON_PATH, directory))
                 .toList();
     }
 
     /// Returns all configured directories and their direct subdirectories that contain etcd.
-    List<Place> configured() throws IOException {
-        var places = new ArrayList<Place>();
+    List<Location> configured() throws IOException {
+        var places = new ArrayList<Location>();
         for (var directory : machine.directories(CONFIGURED)) {
             if (!Files.isDirectory(directory)) {
                 continue;
@@ -61,13 +61,14 @@ final class SearchPath {
             try (Stream<Path> children = Files.list(directory)) {
                 Stream.concat(Stream.of(directory), children.sorted())
                         .filter(SearchPath::containsEtcd)
-                        .forEach(holder -> places.add(new Place(ReleaseOrigin.CONFIGURED, holder)));
+                        .forEach(holder ->
+                                places.add(new Location(ReleaseOrigin.CONFIGURED, holder)));
             }
         }
         return places;
     }
 
-    static Stream<Path> holders(Path directory, EtcdVersion version) {
+    static Stream<Path> binaryDirectories(Path directory, EtcdVersion version) {
         return Stream.concat(
                         Stream.of(directory),
                         Stream.of("" + version, "v" + version).map(directory::resolve))

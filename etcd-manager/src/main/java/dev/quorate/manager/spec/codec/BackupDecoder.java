@@ -62,7 +62,7 @@ public final class BackupDecoder {
                 recipients("encryption", SectionSchema.ENCRYPTION),
                 recipients("escrow", SectionSchema.ESCROW),
                 section.flatMap(backup -> backup.section("snapshots", SectionSchema.SNAPSHOTS))
-                        .flatMap(ScheduleDecoder::timetable),
+                        .flatMap(ScheduleDecoder::schedule),
                 section.flatMap(backup -> backup.section("archive", SectionSchema.ARCHIVE))
                         .map(BackupDecoder::flush),
                 retention.orElse(RETENTION_DEFAULT),
@@ -128,7 +128,7 @@ public final class BackupDecoder {
                         "region",
                         BackupDecoder::region,
                         "use a region name, for example eu-central-1"),
-                s3.optional("pathStyle", Scalar::truth, "use true or false").orElse(false),
+                s3.optional("pathStyle", Scalar::asBoolean, "use true or false").orElse(false),
                 s3.optional("caFile", BackupDecoder::caFile, "use the path of a PEM file"));
     }
 

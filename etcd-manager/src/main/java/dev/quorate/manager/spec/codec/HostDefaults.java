@@ -8,13 +8,13 @@ import java.util.Optional;
 
 /// The default ports and data directory for hosts, from `spec.etcd`.
 ///
-/// @param dataDirRefused true if an invalid directory was already reported, so that hosts do not
+/// @param dataDirInvalid true if an invalid directory was already reported, so that hosts do not
 ///   also report it as missing
 record HostDefaults(
         Optional<Integer> clientPort,
         Optional<Integer> peerPort,
         Optional<DataDirectory> dataDir,
-        boolean dataDirRefused) {
+        boolean dataDirInvalid) {
     static final String PORT_REMEDY = "use 1 to 65535, for example 2379";
     static final String DATA_DIR_REMEDY =
             "use the absolute path of a dedicated directory, for example /var/lib/etcd/prod";

@@ -31,7 +31,7 @@ record HostDraft(
 
     static HostDraft read(Section host, HostDefaults defaults) {
         var name = host.require("name", SpecDecoder::label, NAME_REMEDY);
-        var local = host.optional("local", Scalar::truth, "use true or false");
+        var local = host.optional("local", Scalar::asBoolean, "use true or false");
         if (!host.has("local") || local.equals(Optional.of(false))) {
             host.refuse(
                     "local",
@@ -50,12 +50,12 @@ record HostDraft(
     }
 
     /// Returns the label for this host in messages about other hosts.
-    String known() {
+    String label() {
         return name.map(DnsLabel::text).orElse("the host on line " + section.line());
     }
 
     /// Rejects DNS names: `checkBindURLs` in etcd's `embed/config.go` requires an IP address.
-    void refuseName() {
+    void rejectDnsName() {
         address.filter(mine -> mine.ip().isEmpty() && !mine.text().equals("localhost"))
                 .ifPresent(mine ->
                         section.refuse(
@@ -75,11 +75,11 @@ record HostDraft(
     }
 
     /// Returns true if either directory contains the other.
-    boolean keepsDataIn(Path directory) {
+    boolean dataDirOverlaps(Path directory) {
         return dataDir.filter(mine -> mine.overlaps(directory)).isPresent();
     }
 
-    HostSpec finished() {
+    HostSpec toSpec() {
         return new HostSpec(
                 name.orElseThrow().text(),
                 address.orElseThrow().text(),
@@ -100,7 +100,7 @@ record HostDraft(
         if (host.has("dataDir")) {
             return HostDefaults.dataDir(host);
         }
-        if (defaults.dataDir().isEmpty() && !defaults.dataDirRefused()) {
+        if (defaults.dataDir().isEmpty() && !defaults.dataDirInvalid()) {
             host.refuse(
                     "dataDir",
                     "is missing, and spec.etcd has no default",

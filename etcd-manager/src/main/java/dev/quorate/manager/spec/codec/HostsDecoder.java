@@ -64,7 +64,7 @@ final class HostsDecoder {
                                     .formatted(host.clientPort().get()),
                             "use two different ports");
         }
-        store.filter(host::keepsDataIn)
+        store.filter(host::dataDirOverlaps)
                 .ifPresent(directory ->
                         host.section()
                                 .refuse(
@@ -82,7 +82,7 @@ final class HostsDecoder {
                                 .refuse(
                                         "name",
                                         "%s is already the name of the host on line %d"
-                                                .formatted(host.known(), other.section().line()),
+                                                .formatted(host.label(), other.section().line()),
                                         "give each host a unique name"));
     }
 
@@ -98,7 +98,7 @@ final class HostsDecoder {
 
     private static String taken(HostDraft host, String key, int port, HostDraft other) {
         var origin = host.section().has(key) ? "" : " (the default)";
-        return "port %d%s is already used by %s".formatted(port, origin, other.known());
+        return "port %d%s is already used by %s".formatted(port, origin, other.label());
     }
 
     private static void checkDataDir(HostDraft host, List<HostDraft> earlier) {
@@ -106,7 +106,7 @@ final class HostsDecoder {
                 .filter(other ->
                         other.dataDir()
                                 .map(DataDirectory::path)
-                                .filter(host::keepsDataIn)
+                                .filter(host::dataDirOverlaps)
                                 .isPresent())
                 .findFirst()
                 .ifPresent(other ->
@@ -118,7 +118,7 @@ final class HostsDecoder {
                                                         host.dataDir()
                                                                 .map(DataDirectory::path)
                                                                 .orElseThrow(),
-                                                        other.known()),
+                                                        other.label()),
                                         "give each host on the same machine its own directory"));
     }
 }

@@ -24,7 +24,7 @@ public final class ReplacementDecoder {
     private ReplacementDecoder() {}
 
     static ReplacementSettings settings(Section section) {
-        var automatic = section.optional("automatic", Scalar::truth, "use true or false");
+        var automatic = section.optional("automatic", Scalar::asBoolean, "use true or false");
         var perDay = section.optional("maxPerDay", PER_DAY, "use 1 to 24, for example 2");
         var grace = section.section("grace", SectionSchema.GRACE);
         var dataLost =
@@ -37,6 +37,6 @@ public final class ReplacementDecoder {
                 automatic.orElse(DEFAULT.automatic()),
                 dataLost.orElse(DEFAULT.dataLost()),
                 hostLost.orElse(DEFAULT.hostLost()),
-                perDay.orElse(DEFAULT.perDayMax()));
+                perDay.orElse(DEFAULT.maxPerDay()));
     }
 }

@@ -30,7 +30,7 @@ public final class ScheduleDecoder {
     private ScheduleDecoder() {}
 
     /// Returns the schedule, or empty if it is invalid.
-    static Optional<CronSchedule> timetable(Section section) {
+    static Optional<CronSchedule> schedule(Section section) {
         var cron = section.require("cron", value -> Cron.parse(value.text()), CRON_REMEDY);
         var zone =
                 section.has("timeZone")
@@ -41,7 +41,7 @@ public final class ScheduleDecoder {
 
     static Optional<VerificationSettings> verification(Section section) {
         var share = section.optional("share", ScheduleDecoder::share, SHARE_REMEDY);
-        return timetable(section)
+        return schedule(section)
                 .map(due -> new VerificationSettings(due, share.orElse(SHARE_DEFAULT)));
     }
 

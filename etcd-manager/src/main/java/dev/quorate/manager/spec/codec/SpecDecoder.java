@@ -45,23 +45,23 @@ public final class SpecDecoder {
 
     private final ProblemCollector problems;
     private final Path defaultStore;
-    private final SpecOrigin author;
-    private final Optional<FlagNames> known;
-    private final Optional<ClusterSpec> living;
+    private final SpecOrigin origin;
+    private final Optional<FlagNames> knownFlags;
+    private final Optional<ClusterSpec> current;
 
-    /// @param known the flags that etcd supports; empty to skip that check
-    /// @param living the cluster's current spec; empty for a new cluster
+    /// @param knownFlags the flags that etcd supports; empty to skip that check
+    /// @param current the cluster's current spec; empty for a new cluster
     SpecDecoder(
             ProblemCollector problems,
             Path defaultStore,
-            SpecOrigin author,
-            Optional<FlagNames> known,
-            Optional<ClusterSpec> living) {
+            SpecOrigin origin,
+            Optional<FlagNames> knownFlags,
+            Optional<ClusterSpec> current) {
         this.problems = problems;
         this.defaultStore = defaultStore;
-        this.author = author;
-        this.known = known;
-        this.living = living;
+        this.origin = origin;
+        this.knownFlags = knownFlags;
+        this.current = current;
     }
 
     /// Returns the spec, or empty if problems were reported.
@@ -83,8 +83,8 @@ public final class SpecDecoder {
         var etcd = new EtcdDecoder(section.section("etcd", SectionSchema.ETCD));
         var backup = new BackupDecoder(section.section("backup", SectionSchema.BACKUP)).settings();
         var hosts = new HostsDecoder(section, etcd.defaults(), storeDirectory(backup)).hosts();
-        if (author == SpecOrigin.PERSON) {
-            hosts.ifPresent(drafts -> drafts.forEach(HostDraft::refuseName));
+        if (origin == SpecOrigin.USER) {
+            hosts.ifPresent(drafts -> drafts.forEach(HostDraft::rejectDnsName));
         }
         var tls =
                 section.section("tls", SectionSchema.TLS).map(SpecDecoder::tls).orElse(TLS_DEFAULT);
@@ -97,8 +97,8 @@ public final class SpecDecoder {
                         .map(within -> ObjectivesDecoder.objectives(within, backup))
                         .orElse(ObjectiveSettings.NONE);
         var drills =
-                section.section("drills", SectionSchema.DRILLS).flatMap(ScheduleDecoder::timetable);
-        var settings = etcd.settings(known);
+                section.section("drills", SectionSchema.DRILLS).flatMap(ScheduleDecoder::schedule);
+        var settings = etcd.settings(knownFlags);
         refuseChange(section, version.orElse(EtcdVersion.DEFAULT));
         if (members.isPresent() && hosts.isPresent() && members.get() > hosts.get().size()) {
             section.refuse(
@@ -115,7 +115,7 @@ public final class SpecDecoder {
                         name.orElseThrow().text(),
                         version.orElse(EtcdVersion.DEFAULT),
                         members.orElseThrow(),
-                        hosts.orElseThrow().stream().map(HostDraft::finished).toList(),
+                        hosts.orElseThrow().stream().map(HostDraft::toSpec).toList(),
                         settings,
                         tls,
                         replacement,
@@ -127,7 +127,8 @@ public final class SpecDecoder {
     /// Rejects a version other than the one whose flags were listed, which was read from the same
     /// file just before.
     private void refuseChange(Section section, EtcdVersion version) {
-        known.filter(names -> !names.version().equals(version))
+        knownFlags
+                .filter(names -> !names.version().equals(version))
                 .ifPresent(names ->
                         section.refuse(
                                 "version",
@@ -171,7 +172,7 @@ public final class SpecDecoder {
                     "use a released version, for example %s".formatted(EtcdVersion.DEFAULT));
         }
         var version = EtcdVersion.parse(value.text());
-        version.refusedAsTarget()
+        version.dataLossBug()
                 .ifPresent(reason -> {
                     throw new InvalidValueException(
                             "etcd %s is unsafe: %s".formatted(version, reason),
@@ -182,11 +183,11 @@ public final class SpecDecoder {
 
     private int members(Scalar value) {
         var members = new IntegerText(1, MEMBERS_MAX).read(value);
-        if (author == SpecOrigin.PERSON && members % 2 == 0) {
+        if (origin == SpecOrigin.USER && members % 2 == 0) {
             throw new IllegalArgumentException(
                     "%d members tolerate no more failures than %d".formatted(members, members - 1));
         }
-        living.filter(now -> now.members() - members > STEP)
+        current.filter(now -> now.members() - members > STEP)
                 .ifPresent(now -> {
                     throw new InvalidValueException(
                             "shrinking from %2$d to %1$d members is more than one step"

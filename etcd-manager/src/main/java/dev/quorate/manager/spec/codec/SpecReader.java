@@ -9,7 +9,7 @@ import dev.quorate.manager.spec.yaml.ProblemCollector.TooManyProblemsException;
 import dev.quorate.manager.spec.yaml.YamlDocument;
 import dev.quorate.manager.spec.yaml.YamlNode;
 import dev.quorate.manager.spec.yaml.YamlNode.Mapping;
-import dev.quorate.manager.spec.yaml.YamlNode.Refused;
+import dev.quorate.manager.spec.yaml.YamlNode.Rejected;
 import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
 import dev.quorate.manager.spec.yaml.YamlNode.Sequence;
 
@@ -25,8 +25,8 @@ import java.util.function.Function;
 /// editors, and a test keeps the two in sync.
 public final class SpecReader {
     private final Path defaultStore;
-    private final Optional<FlagNames> known;
-    private final Optional<ClusterSpec> living;
+    private final Optional<FlagNames> knownFlags;
+    private final Optional<ClusterSpec> current;
 
     /// @param defaultStore the backup store for specs that set none; no data directory may overlap
     ///   it
@@ -34,54 +34,55 @@ public final class SpecReader {
         this(defaultStore, Optional.empty(), Optional.empty());
     }
 
-    private SpecReader(Path defaultStore, Optional<FlagNames> known, Optional<ClusterSpec> living) {
+    private SpecReader(
+            Path defaultStore, Optional<FlagNames> knownFlags, Optional<ClusterSpec> current) {
         this.defaultStore = defaultStore;
-        this.known = known;
-        this.living = living;
+        this.knownFlags = knownFlags;
+        this.current = current;
     }
 
     /// Returns a reader that also rejects unknown etcd flags.
     ///
     /// @param flags the flags of the etcd version in the spec
-    public SpecReader knowing(FlagNames flags) {
-        return new SpecReader(defaultStore, Optional.of(flags), living);
+    public SpecReader withKnownFlags(FlagNames flags) {
+        return new SpecReader(defaultStore, Optional.of(flags), current);
     }
 
     /// Returns a reader that also rejects shrinking a running cluster by more than one step, such
     /// as from five members to one. In a file, that is usually a mistake.
     ///
     /// @param now the cluster's current spec
-    public SpecReader changing(ClusterSpec now) {
-        return new SpecReader(defaultStore, known, Optional.of(now));
+    public SpecReader withCurrentSpec(ClusterSpec now) {
+        return new SpecReader(defaultStore, knownFlags, Optional.of(now));
     }
 
     /// Reads a spec that a user wrote.
     public SpecResult read(Path file) {
-        return read(file, SpecOrigin.PERSON);
+        return read(file, SpecOrigin.USER);
     }
 
-    /// Reads a spec that [SpecWriter] wrote, with the relaxed rules of [SpecOrigin#MANAGER]. The
+    /// Reads a spec that [SpecWriter] wrote, with the relaxed rules of [SpecOrigin#STORED]. The
     /// member count is even after a command added or removed a single member.
-    public SpecResult readOwn(Path file) {
-        return read(file, SpecOrigin.MANAGER);
+    public SpecResult readStored(Path file) {
+        return read(file, SpecOrigin.STORED);
     }
 
     /// Reads the text of a spec that [SpecWriter] wrote.
-    public SpecResult readOwn(String fileName, String text) {
-        return read(fileName, text, SpecOrigin.MANAGER);
+    public SpecResult readStored(String fileName, String text) {
+        return read(fileName, text, SpecOrigin.STORED);
     }
 
-    public SpecResult read(String fileName, String text, SpecOrigin author) {
-        return result(fileName, problems -> spec(text, problems, author));
+    public SpecResult read(String fileName, String text, SpecOrigin origin) {
+        return result(fileName, problems -> spec(text, problems, origin));
     }
 
-    private SpecResult read(Path file, SpecOrigin author) {
+    private SpecResult read(Path file, SpecOrigin origin) {
         return result(
                 file.toString(),
                 problems ->
                         new SpecFile(file, problems)
                                 .read()
-                                .flatMap(text -> spec(text, problems, author)));
+                                .flatMap(text -> spec(text, problems, origin)));
     }
 
     private static SpecResult result(
@@ -97,7 +98,7 @@ public final class SpecReader {
         }
     }
 
-    private Optional<ClusterSpec> spec(String text, ProblemCollector problems, SpecOrigin author) {
+    private Optional<ClusterSpec> spec(String text, ProblemCollector problems, SpecOrigin origin) {
         if (!CharacterCheck.passes(text, problems)) {
             return Optional.empty();
         }
@@ -110,7 +111,7 @@ public final class SpecReader {
             refuseRoot(problems, "contains no spec");
         }
         return mapping.flatMap(node ->
-                new SpecDecoder(problems, defaultStore, author, known, living).decode(node));
+                new SpecDecoder(problems, defaultStore, origin, knownFlags, current).decode(node));
     }
 
     private static Optional<Mapping> mapping(YamlNode root, ProblemCollector problems) {
@@ -122,7 +123,7 @@ public final class SpecReader {
             case Scalar scalar when !scalar.isNull() ->
                     refuseRoot(problems, "is a single value, not a mapping");
             case Scalar scalar -> refuseRoot(problems, "contains no spec");
-            case Refused refused -> {}
+            case Rejected refused -> {}
         }
         return Optional.empty();
     }

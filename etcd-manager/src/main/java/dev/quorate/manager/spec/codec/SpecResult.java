@@ -15,8 +15,9 @@ public sealed interface SpecResult {
 
     /// @param file the file name as the user gave it
     /// @param problems at least one, in file order
-    /// @param cut true if reading stopped early because there were too many problems
-    record Invalid(String file, List<SpecProblem> problems, boolean cut) implements SpecResult {
+    /// @param truncated true if reading stopped early because there were too many problems
+    record Invalid(String file, List<SpecProblem> problems, boolean truncated)
+            implements SpecResult {
         public Invalid {
             problems = List.copyOf(problems);
         }
@@ -24,7 +25,7 @@ public sealed interface SpecResult {
         /// Returns an error that lists all problems, one per line.
         public OperatorException toException() {
             var lines = problems.stream().map(SpecProblem::toString);
-            var rest = cut ? "\n… and more" : "";
+            var rest = truncated ? "\n… and more" : "";
             return new OperatorException(
                             Failure.BAD_INPUT,
                             ErrorCode.SPEC_INVALID,

@@ -18,7 +18,7 @@ import java.time.Duration;
 import java.util.TreeMap;
 
 /// Writes a spec as YAML, with every field in a fixed order. Defaults are written too, so that
-/// changing a default later does not affect existing clusters. [SpecReader#readOwn] reads the
+/// changing a default later does not affect existing clusters. [SpecReader#readStored] reads the
 /// output back as an equal spec.
 public final class SpecWriter {
     private final StringBuilder text = new StringBuilder();
@@ -51,7 +51,7 @@ public final class SpecWriter {
         spec.drills()
                 .ifPresent(drills -> {
                     open(1, "drills");
-                    timetable(2, drills);
+                    schedule(2, drills);
                 });
     }
 
@@ -83,7 +83,7 @@ public final class SpecWriter {
         open(2, "grace");
         duration(3, "dataLost", replacement.dataLost());
         duration(3, "hostLost", replacement.hostLost());
-        number(2, "maxPerDay", replacement.perDayMax());
+        number(2, "maxPerDay", replacement.maxPerDay());
     }
 
     private void backup(BackupSettings backup) {
@@ -92,7 +92,7 @@ public final class SpecWriter {
         backup.snapshots()
                 .ifPresent(snapshots -> {
                     open(2, "snapshots");
-                    timetable(3, snapshots);
+                    schedule(3, snapshots);
                 });
         backup.archive()
                 .ifPresent(archive -> {
@@ -116,7 +116,7 @@ public final class SpecWriter {
         backup.verification()
                 .ifPresent(verification -> {
                     open(2, "verification");
-                    timetable(3, verification.timetable());
+                    schedule(3, verification.schedule());
                     literal(3, "share", verification.sharePercent() + "%");
                 });
     }
@@ -130,9 +130,9 @@ public final class SpecWriter {
         objectives.rto().ifPresent(rto -> duration(2, "rto", rto));
     }
 
-    private void timetable(int depth, CronSchedule timetable) {
-        field(depth, "cron", timetable.cron().text());
-        field(depth, "timeZone", timetable.zone().getId());
+    private void schedule(int depth, CronSchedule schedule) {
+        field(depth, "cron", schedule.cron().text());
+        field(depth, "timeZone", schedule.zone().getId());
     }
 
     private void store(StoreAddress store) {
@@ -171,7 +171,7 @@ public final class SpecWriter {
     }
 
     private static String scalar(String value) {
-        if (Scalar.survivesPlain(value)) {
+        if (Scalar.isSafeUnquoted(value)) {
             return value;
         }
         var quoted = new StringBuilder("\"");

@@ -14,7 +14,7 @@ import java.util.Optional;
 /// clocks move back, slots in the repeated hour run only the first time, unless the expression
 /// matches every hour of the day.
 public record CronSchedule(Cron cron, ZoneId zone) {
-    private static final Duration LOOK_BACK_FIRST = Duration.ofMinutes(1);
+    private static final Duration INITIAL_LOOKBACK = Duration.ofMinutes(1);
 
     /// Returns the first slot after an instant, or empty if there is none before the year 2100.
     public Optional<Instant> nextAfter(Instant instant) {
@@ -27,7 +27,7 @@ public record CronSchedule(Cron cron, ZoneId zone) {
         if (first.isEmpty() || first.get().isAfter(now)) {
             return Optional.empty();
         }
-        for (var back = LOOK_BACK_FIRST; ; back = back.multipliedBy(4)) {
+        for (var back = INITIAL_LOOKBACK; ; back = back.multipliedBy(4)) {
             var begin = now.minus(back);
             var slot = begin.isAfter(after) ? nextAfter(begin) : first;
             if (slot.isPresent() && !slot.get().isAfter(now)) {

@@ -70,9 +70,9 @@ public final class LocalClusterSpec {
     /// after 12 hours, archiving, hourly snapshots and daily verification of 10% of the backups.
     ///
     /// @param members 1, 3, 5 or 7
-    /// @param dataBase the absolute parent of the data directories, which are named after the hosts
+    /// @param dataRoot the absolute parent of the data directories, which are named after the hosts
     /// @throws OperatorException (bad input) if the name, member count or directory is invalid
-    public ClusterSpec create(String name, int members, EtcdVersion version, Path dataBase)
+    public ClusterSpec create(String name, int members, EtcdVersion version, Path dataRoot)
             throws IOException {
         checkName(name);
         if (!MEMBERS.contains(members)) {
@@ -85,7 +85,7 @@ public final class LocalClusterSpec {
                 name,
                 version,
                 members,
-                hosts(1, members, dataBase, claimed),
+                hosts(1, members, dataRoot, claimed),
                 new EtcdSettings(EtcdDecoder.QUOTA_DEFAULT.bytes(), COMPACTION),
                 SpecDecoder.TLS_DEFAULT,
                 ReplacementDecoder.DEFAULT,
@@ -109,17 +109,17 @@ public final class LocalClusterSpec {
     /// Returns a copy with additional local hosts, numbered after the highest existing one. The
     /// member count is unchanged.
     ///
-    /// @param dataBase as for [#create]
-    public ClusterSpec withMoreLocalHosts(ClusterSpec spec, int count, Path dataBase)
+    /// @param dataRoot as for [#create]
+    public ClusterSpec withMoreLocalHosts(ClusterSpec spec, int count, Path dataRoot)
             throws IOException {
         var taken = new HashSet<>(claimed);
         taken.addAll(portsOf(List.of(spec)));
         var hosts = new ArrayList<>(spec.hosts());
-        hosts.addAll(hosts(highestNumber(spec) + 1, count, dataBase, taken));
+        hosts.addAll(hosts(highestNumber(spec) + 1, count, dataRoot, taken));
         return spec.withHosts(hosts);
     }
 
-    private List<HostSpec> hosts(int first, int count, Path dataBase, Set<Integer> taken)
+    private List<HostSpec> hosts(int first, int count, Path dataRoot, Set<Integer> taken)
             throws IOException {
         var pairs = ports.choose(count, taken);
         var hosts = new ArrayList<HostSpec>();
@@ -134,7 +134,7 @@ public final class LocalClusterSpec {
                             true,
                             pair.client(),
                             pair.peer(),
-                            dataDir(dataBase, name)));
+                            dataDir(dataRoot, name)));
         }
         return hosts;
     }
@@ -159,9 +159,9 @@ public final class LocalClusterSpec {
         }
     }
 
-    private static Path dataDir(Path dataBase, String name) {
+    private static Path dataDir(Path dataRoot, String name) {
         try {
-            return DataDirectory.parse(dataBase.resolve(name).toString()).path();
+            return DataDirectory.parse(dataRoot.resolve(name).toString()).path();
         } catch (IllegalArgumentException e) {
             throw invalid(
                     ErrorCode.DATA_DIR_INVALID,

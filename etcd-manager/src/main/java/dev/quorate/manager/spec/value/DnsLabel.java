@@ -39,10 +39,10 @@ public record DnsLabel(String text) {
 
     /// Derives a name for a new cluster by appending a suffix, truncating `cluster` if necessary.
     ///
-    /// @param ending the suffix, including its hyphen
-    public static String beside(String cluster, String ending) {
-        var room = CLUSTER_LENGTH_MAX - ending.length();
-        return cluster.substring(0, Math.min(cluster.length(), room)) + ending;
+    /// @param suffix the suffix, including its hyphen
+    public static String withSuffix(String cluster, String suffix) {
+        var room = CLUSTER_LENGTH_MAX - suffix.length();
+        return cluster.substring(0, Math.min(cluster.length(), room)) + suffix;
     }
 
     private static String tooLong(String text, int lengthMax) {
@@ -50,7 +50,7 @@ public record DnsLabel(String text) {
     }
 
     /// Returns true if the text is a valid label.
-    public static boolean fits(String text) {
+    public static boolean isValid(String text) {
         return FORM.matcher(text).matches();
     }
 

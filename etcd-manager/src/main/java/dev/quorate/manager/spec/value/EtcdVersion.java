@@ -71,12 +71,12 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
     }
 
     /// Returns the newest known patch of this minor version, for suggestions.
-    public EtcdVersion newestKnownOfLine() {
+    public EtcdVersion newestKnownPatch() {
         return newestKnown(minor);
     }
 
     /// Returns the reason not to run this version, if it has bugs that lose or corrupt data.
-    public Optional<String> refusedAsTarget() {
+    public Optional<String> dataLossBug() {
         if (!isLine(5) || patch > 5) {
             return Optional.empty();
         }
@@ -121,7 +121,7 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
     /// Returns true if this version can start on data from `other`, which must have the same or the
     /// previous minor version. etcd refuses a newer storage version and cannot skip a minor
     /// version.
-    public boolean takesDataOf(EtcdVersion other) {
+    public boolean canStartOnDataFrom(EtcdVersion other) {
         return major == other.major && (minor == other.minor || minor == other.minor + 1);
     }
 

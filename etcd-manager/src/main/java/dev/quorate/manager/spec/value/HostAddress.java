@@ -99,6 +99,6 @@ public record HostAddress(String text, Optional<InetAddress> ip) {
 
     private static boolean isName(String text) {
         return text.length() <= NAME_LENGTH_MAX
-                && Arrays.stream(text.split("\\.", -1)).allMatch(DnsLabel::fits);
+                && Arrays.stream(text.split("\\.", -1)).allMatch(DnsLabel::isValid);
     }
 }

@@ -65,7 +65,7 @@ public sealed interface StoreAddress {
                 Pattern.compile("localhost|127(\\.\\d{1,3}){3}|\\[::1]");
 
         /// Returns true if traffic to the store leaves this machine without TLS.
-        public boolean inTheClear() {
+        public boolean isRemotePlaintext() {
             return endpoint.filter(uri -> "http".equals(uri.getScheme()))
                     .filter(uri -> !LOOPBACK.matcher(uri.getHost()).matches())
                     .isPresent();

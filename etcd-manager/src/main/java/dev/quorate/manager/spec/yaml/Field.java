@@ -3,7 +3,7 @@ package dev.quorate.manager.spec.yaml;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.spec.value.InvalidValueException;
 import dev.quorate.manager.spec.yaml.YamlNode.Mapping;
-import dev.quorate.manager.spec.yaml.YamlNode.Refused;
+import dev.quorate.manager.spec.yaml.YamlNode.Rejected;
 import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
 import dev.quorate.manager.spec.yaml.YamlNode.Sequence;
 
@@ -52,7 +52,7 @@ public final class Field {
             case Scalar scalar -> read(scalar, rule, remedy);
             case Mapping mapping -> refused("expected a single value, found a mapping", remedy);
             case Sequence list -> refused("expected a single value, found a list", remedy);
-            case Refused refused -> Optional.empty();
+            case Rejected refused -> Optional.empty();
         };
     }
 
@@ -64,14 +64,14 @@ public final class Field {
             case Scalar scalar ->
                     refused("expected a mapping, found a single value", part.keysRemedy());
             case Sequence list -> refused("expected a mapping, found a list", part.keysRemedy());
-            case Refused refused -> Optional.empty();
+            case Rejected refused -> Optional.empty();
         };
     }
 
     /// Returns the mappings in a list, or empty if the value is not a list. Other items are
     /// reported and skipped.
     Optional<List<Section>> sections(SectionSchema part, String remedy) {
-        if (value instanceof Refused) {
+        if (value instanceof Rejected) {
             return Optional.empty();
         }
         if (!(value instanceof Sequence list) || list.items().isEmpty()) {
@@ -83,7 +83,7 @@ public final class Field {
             var itemPath = path + "[" + i + "]";
             if (item instanceof Mapping mapping) {
                 sections.add(Section.of(problems, itemPath, item.at(), mapping, part));
-            } else if (!(item instanceof Refused)) {
+            } else if (!(item instanceof Rejected)) {
                 problems.add(item.at(), itemPath, "expected a mapping", part.keysRemedy());
             }
         }
@@ -93,7 +93,7 @@ public final class Field {
     /// Returns the values in a list, or empty if the value is not a list. Invalid items are
     /// reported and skipped.
     <T> Optional<List<T>> list(Rule<T> rule, String remedy) {
-        if (value instanceof Refused) {
+        if (value instanceof Rejected) {
             return Optional.empty();
         }
         if (!(value instanceof Sequence sequence) || sequence.items().isEmpty()) {
@@ -115,7 +115,7 @@ public final class Field {
                     .map(entry -> Section.field(problems, path, entry))
                     .toList();
         }
-        if (!(value instanceof Refused)) {
+        if (!(value instanceof Rejected)) {
             refuse("expected a mapping", remedy);
         }
         return List.of();

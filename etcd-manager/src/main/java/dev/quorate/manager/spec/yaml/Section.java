@@ -92,7 +92,7 @@ public final class Section {
     }
 
     private static void refuseUnknown(Field field, SectionSchema part) {
-        var later = part.later().get(field.name());
+        var later = part.reserved().get(field.name());
         if (later != null) {
             field.refuseKey(
                     "%s (%s) is not supported by this version of Quorate"

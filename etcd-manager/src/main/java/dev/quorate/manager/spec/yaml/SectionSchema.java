@@ -13,9 +13,9 @@ import java.util.stream.Stream;
 /// The keys that one mapping of a spec allows. Keys that are reserved for a later version are
 /// rejected rather than ignored, so that a user never silently gets less than requested.
 ///
-/// @param place the path of the mapping, for messages
-/// @param later the reserved keys, each with the feature that it stands for
-public record SectionSchema(String place, List<String> keys, Map<String, String> later) {
+/// @param path the path of the mapping, for messages
+/// @param reserved the reserved keys, each with the feature that it stands for
+public record SectionSchema(String path, List<String> keys, Map<String, String> reserved) {
     public static final SectionSchema DOCUMENT =
             new SectionSchema(
                     "the document", List.of("apiVersion", "kind", "metadata", "spec"), Map.of());
@@ -142,24 +142,24 @@ public record SectionSchema(String place, List<String> keys, Map<String, String>
                     DRILLS);
 
     String keysRemedy() {
-        return "define " + place + " as a mapping (keys: " + String.join(", ", keys) + ")";
+        return "define " + path + " as a mapping (keys: " + String.join(", ", keys) + ")";
     }
 
     /// Suggests a fix for an unknown key.
     String remedyFor(String unknown) {
-        var all = Stream.concat(keys.stream(), later.keySet().stream()).toList();
+        var all = Stream.concat(keys.stream(), reserved.keySet().stream()).toList();
         return new DidYouMean(unknown)
                 .among(all)
                 .map("did you mean %s?"::formatted)
                 .or(() -> elsewhere(unknown).map("move it under %s"::formatted))
                 .orElseGet(
-                        () -> "valid keys in %s are %s".formatted(place, String.join(", ", keys)));
+                        () -> "valid keys in %s are %s".formatted(path, String.join(", ", keys)));
     }
 
     private static Optional<String> elsewhere(String key) {
         return ALL.stream()
-                .filter(part -> part.keys.contains(key) || part.later.containsKey(key))
-                .map(SectionSchema::place)
+                .filter(part -> part.keys.contains(key) || part.reserved.containsKey(key))
+                .map(SectionSchema::path)
                 .min(Comparator.comparingInt(String::length));
     }
 }

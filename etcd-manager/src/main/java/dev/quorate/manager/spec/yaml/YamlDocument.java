@@ -3,7 +3,7 @@ package dev.quorate.manager.spec.yaml;
 import dev.quorate.manager.spec.value.Excerpt;
 import dev.quorate.manager.spec.yaml.YamlNode.Entry;
 import dev.quorate.manager.spec.yaml.YamlNode.Mapping;
-import dev.quorate.manager.spec.yaml.YamlNode.Refused;
+import dev.quorate.manager.spec.yaml.YamlNode.Rejected;
 import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
 import dev.quorate.manager.spec.yaml.YamlNode.Sequence;
 
@@ -110,10 +110,10 @@ public final class YamlDocument {
                     case ScalarEvent scalar ->
                             new Scalar(at(event), scalar.getValue(), scalar.isPlain());
                     case MappingStartEvent start -> mapping(at(start), depth);
-                    case AliasEvent alias -> new Refused(at(alias));
+                    case AliasEvent alias -> new Rejected(at(alias));
                     default -> sequence(at(event), depth);
                 };
-        return refused ? new Refused(at(event)) : node;
+        return refused ? new Rejected(at(event)) : node;
     }
 
     private boolean refuseProperties(Event event) {

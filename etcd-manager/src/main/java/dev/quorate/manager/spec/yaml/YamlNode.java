@@ -44,7 +44,7 @@ public sealed interface YamlNode {
         }
 
         /// @throws IllegalArgumentException unless the scalar is an unquoted `true` or `false`
-        public boolean truth() {
+        public boolean asBoolean() {
             if (!plain || !(text.equals("true") || text.equals("false"))) {
                 throw new IllegalArgumentException(Excerpt.of(text) + " is not a boolean");
             }
@@ -52,7 +52,7 @@ public sealed interface YamlNode {
         }
 
         /// Returns true if the text is read back as the same string when written without quotes.
-        public static boolean survivesPlain(String text) {
+        public static boolean isSafeUnquoted(String text) {
             return PLAIN_SAFE.matcher(text).matches() && !AMBIGUOUS.matcher(text).matches();
         }
     }
@@ -76,5 +76,5 @@ public sealed interface YamlNode {
     }
 
     /// A placeholder for a node whose problem has already been reported.
-    record Refused(Position at) implements YamlNode {}
+    record Rejected(Position at) implements YamlNode {}
 }

@@ -27,7 +27,7 @@ public record EventLog(Path file) {
     }
 
     /// Returns the waits and refusals that have not ended.
-    List<ClusterEvent> lasting() throws IOException {
+    List<ClusterEvent> ongoing() throws IOException {
         return entries().stream().filter(ClusterEvent::ongoing).toList();
     }
 

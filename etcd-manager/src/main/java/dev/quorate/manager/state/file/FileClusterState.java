@@ -76,15 +76,15 @@ public final class FileClusterState implements ClusterState {
     }
 
     /// Records that the cluster was destroyed before its restore was verified.
-    public void giveUp() throws IOException {
-        DurableFiles.replace(givenUpFile(), new byte[0]);
+    public void markRestoreAbandoned() throws IOException {
+        DurableFiles.replace(restoreAbandonedFile(), new byte[0]);
     }
 
-    public boolean givenUp() {
-        return Files.exists(givenUpFile());
+    public boolean restoreAbandoned() {
+        return Files.exists(restoreAbandonedFile());
     }
 
-    private Path givenUpFile() {
+    private Path restoreAbandonedFile() {
         return directory.resolve("restore-abandoned");
     }
 
@@ -184,7 +184,7 @@ public final class FileClusterState implements ClusterState {
     }
 
     @Override
-    public Suspensions orders() throws IOException {
+    public Suspensions suspensions() throws IOException {
         var file = directory.resolve("records").resolve("suspensions.json");
         return Files.exists(file) ? StateDirectory.read(file, Suspensions.class) : Suspensions.NONE;
     }
@@ -195,7 +195,7 @@ public final class FileClusterState implements ClusterState {
     }
 
     @Override
-    public Map<MemberId, MemberCondition> ailments() throws IOException {
+    public Map<MemberId, MemberCondition> conditions() throws IOException {
         var file = directory.resolve("records").resolve("conditions.json");
         if (!Files.exists(file)) {
             return Map.of();
@@ -208,7 +208,7 @@ public final class FileClusterState implements ClusterState {
     }
 
     @Override
-    public void writeAilments(Map<MemberId, MemberCondition> conditions) throws IOException {
+    public void writeConditions(Map<MemberId, MemberCondition> conditions) throws IOException {
         var byText = new TreeMap<String, MemberCondition>();
         conditions.forEach((id, condition) -> byText.put(id.toString(), condition));
         new RecordFile<>(records().resolve("conditions.json"), Conditions.class)
@@ -217,7 +217,7 @@ public final class FileClusterState implements ClusterState {
 
     /// Treats a corrupt file as missing. The next decision overwrites it.
     @Override
-    public Optional<ReconcileStatus> watchNote() throws IOException {
+    public Optional<ReconcileStatus> reconcileStatus() throws IOException {
         var file = directory.resolve("records").resolve("reconcile-status.json");
         try {
             return Files.exists(file)
@@ -238,22 +238,22 @@ public final class FileClusterState implements ClusterState {
                 .write(status);
     }
 
-    public EventLog chronicle() throws IOException {
+    public EventLog eventLog() throws IOException {
         return new EventLog(records().resolve("events.jsonl"));
     }
 
     @Override
-    public void enter(ClusterEvent entry) throws IOException {
-        chronicle().append(entry);
+    public void append(ClusterEvent entry) throws IOException {
+        eventLog().append(entry);
     }
 
     @Override
-    public List<ClusterEvent> lasting() throws IOException {
-        return chronicle().lasting();
+    public List<ClusterEvent> ongoingEvents() throws IOException {
+        return eventLog().ongoing();
     }
 
     /// Locks the files to which holders of different roles append.
-    public FileLock appending() throws IOException {
+    public FileLock appendLock() throws IOException {
         return FileLock.of(records().resolve("append.lock"));
     }
 

@@ -32,10 +32,10 @@ import java.util.concurrent.locks.LockSupport;
 /// cannot block others indefinitely.
 ///
 /// @param past lets epochs continue if their files are lost
-public record FileLockManager(Path directory, Past past) implements LockManager {
+public record FileLockManager(Path directory, EpochSource past) implements LockManager {
     /// A second source of past epochs.
     @FunctionalInterface
-    public interface Past {
+    public interface EpochSource {
         /// Returns the highest epoch of any operation, or 0. Called only if there is no lock file.
         long highestEpoch() throws IOException;
     }
@@ -49,9 +49,9 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
 
     /// The time to watch a stale heartbeat before taking over. The clock may have jumped, or the
     /// machine may have slept.
-    private static final Duration LISTENING = Duration.ofMillis(1_200);
+    private static final Duration STALE_HEARTBEAT_WAIT = Duration.ofMillis(1_200);
 
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(100);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     /// The time the daemon may take to finish its current step. Stopping a member is the longest
     /// step.
@@ -85,10 +85,10 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
                         throw busy;
                     }
                     if (yields) {
-                        ask(role, what, user);
+                        requestYield(role, what, user);
                     }
                 }
-                LockSupport.parkNanos(LOOK_AGAIN.toNanos());
+                LockSupport.parkNanos(POLL_INTERVAL.toNanos());
                 if (Thread.interrupted()) {
                     throw new InterruptedException();
                 }
@@ -102,7 +102,7 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
         return one.compareTo(other) > 0 ? one : other;
     }
 
-    private void ask(Role role, String what, String user) throws IOException {
+    private void requestYield(Role role, String what, String user) throws IOException {
         new RecordFile<>(directory.resolve(claim(role)), Holder.class)
                 .write(self(what, user, false, 0));
     }
@@ -134,7 +134,7 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
         } finally {
             Files.deleteIfExists(draft);
         }
-        var lock = new FileHold(role, mine, file);
+        var lock = new HeldFileLock(role, mine, file);
         var taken = false;
         try {
             var epochs = epochs(role);
@@ -194,7 +194,7 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
     /// Treats a heartbeat far in the future as stale, because it was written before the clock was
     /// set back.
     private static boolean fresh(Instant beat) {
-        return Duration.between(beat, Instant.now()).abs().compareTo(SILENCE_MAX) < 0;
+        return Duration.between(beat, Instant.now()).abs().compareTo(HEARTBEAT_TIMEOUT) < 0;
     }
 
     private boolean alive(Role role, Holder holder) {
@@ -206,8 +206,8 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
             return beat.isPresent();
         }
         var begun = System.nanoTime();
-        while (System.nanoTime() - begun < LISTENING.toNanos()) {
-            LockSupport.parkNanos(LOOK_AGAIN.toNanos());
+        while (System.nanoTime() - begun < STALE_HEARTBEAT_WAIT.toNanos()) {
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
             if (!heartbeat(role, holder.epoch()).equals(beat)) {
                 return true;
             }
@@ -279,14 +279,14 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
         }
     }
 
-    private final class FileHold implements HeldLock {
+    private final class HeldFileLock implements HeldLock {
         private final Role role;
         private final Holder mine;
         private final Path file;
         private final Thread heartbeatThread;
         private volatile boolean ended;
 
-        private FileHold(Role role, Holder mine, Path file) {
+        private HeldFileLock(Role role, Holder mine, Path file) {
             this.role = role;
             this.mine = mine;
             this.file = file;
@@ -302,7 +302,7 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
         @Override
         public void check() throws IOException {
             if (!last()) {
-                throw LockManager.overtaken();
+                throw LockManager.lockLost();
             }
         }
 
@@ -328,7 +328,7 @@ public record FileLockManager(Path directory, Past past) implements LockManager 
         public void close() throws IOException {
             ended = true;
             if (last()) {
-                new RecordFile<>(file, Holder.class).write(mine.letGo());
+                new RecordFile<>(file, Holder.class).write(mine.asReleased());
             }
             LockSupport.unpark(heartbeatThread);
         }

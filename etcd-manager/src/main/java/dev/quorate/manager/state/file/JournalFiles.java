@@ -32,9 +32,9 @@ final class JournalFiles implements Journal.JournalStorage {
     private static final String SUFFIX = ".jsonl";
 
     private final Path directory;
-    private final Map<String, Over> over = new ConcurrentHashMap<>();
+    private final Map<String, Closed> over = new ConcurrentHashMap<>();
 
-    private record Over(Operation operation, long bytes) {}
+    private record Closed(Operation operation, long bytes) {}
 
     JournalFiles(Path directory) {
         this.directory = directory;
@@ -68,7 +68,7 @@ final class JournalFiles implements Journal.JournalStorage {
         }
         var operation = new Operation(id, entries);
         if (operation.closed()) {
-            over.put(id, new Over(operation, Files.size(file(id))));
+            over.put(id, new Closed(operation, Files.size(file(id))));
         }
         return Optional.of(operation);
     }
@@ -108,7 +108,7 @@ final class JournalFiles implements Journal.JournalStorage {
     }
 
     @Override
-    public void mend(String operation) throws IOException {
+    public void truncateTornEntry(String operation) throws IOException {
         var file = file(operation);
         var content = Files.readAllBytes(file);
         var whole = content.length;

@@ -56,7 +56,7 @@ public final class StateDirectory {
         } catch (NoSuchFileException _) {
             // The directory has not been initialized yet.
         } catch (AccessDeniedException closed) {
-            throw ofAnother(root, owner(opened.file()), "read", closed);
+            throw wrongOwner(root, owner(opened.file()), "read", closed);
         }
         return opened;
     }
@@ -80,7 +80,7 @@ public final class StateDirectory {
         var written = Files.createTempFile(inside, ".", ".partial");
         try {
             if (!Files.getOwner(written).equals(owner)) {
-                throw ofAnother(root, owner, "write to", null);
+                throw wrongOwner(root, owner, "write to", null);
             }
         } finally {
             Files.delete(written);
@@ -96,7 +96,7 @@ public final class StateDirectory {
         return Files.getOwner(place);
     }
 
-    private static OperatorException ofAnother(
+    private static OperatorException wrongOwner(
             Path root, UserPrincipal owner, String verb, @Nullable Throwable cause) {
         return new OperatorException(
                 Failure.HOST_ACCESS,
@@ -125,7 +125,7 @@ public final class StateDirectory {
         }
     }
 
-    private Identity made() throws IOException {
+    private Identity ensureCreated() throws IOException {
         if (identity.isEmpty()) {
             DurableFiles.directory(root);
             try (var _ = FileLock.of(root.resolve("state.lock"))) {
@@ -144,7 +144,7 @@ public final class StateDirectory {
     }
 
     public String managerUid() throws IOException {
-        return made().managerUid();
+        return ensureCreated().managerUid();
     }
 
     /// Returns the manager ID that a cluster's hosts expect. After recovery from an escrow, that is
@@ -155,8 +155,8 @@ public final class StateDirectory {
     }
 
     /// Returns the locks that allow only one daemon per state directory.
-    public LockManager watch() throws IOException {
-        made();
+    public LockManager daemonLocks() throws IOException {
+        ensureCreated();
         return new FileLockManager(DurableFiles.directory(root.resolve("daemon")));
     }
 
@@ -171,7 +171,7 @@ public final class StateDirectory {
     }
 
     /// Returns the state directories of running and killed drills.
-    public List<StateDirectory> drilling() throws IOException {
+    public List<StateDirectory> drillDirectories() throws IOException {
         var drills = root.resolve("drills");
         if (!Files.isDirectory(drills)) {
             return List.of();
@@ -200,7 +200,7 @@ public final class StateDirectory {
     }
 
     /// Returns whether a directory is an additional store chosen by [#storeFor].
-    public boolean isStoreOfOne(Path place) {
+    public boolean isAssignedStore(Path place) {
         return place.startsWith(root) && root.relativize(place).toString().startsWith(OTHER_STORE);
     }
 
@@ -220,7 +220,7 @@ public final class StateDirectory {
 
     /// @param name untrusted input; an invalid cluster name is never resolved as a path
     public Optional<FileClusterState> cluster(String name) {
-        if (!DnsLabel.fits(name)) {
+        if (!DnsLabel.isValid(name)) {
             return Optional.empty();
         }
         var directory = root.resolve("clusters").resolve(name);
@@ -231,7 +231,7 @@ public final class StateDirectory {
 
     /// Creates a cluster's directory. The caller writes its record.
     public FileClusterState newCluster(String name) throws IOException {
-        made();
+        ensureCreated();
         return new FileClusterState(DurableFiles.directory(root.resolve("clusters").resolve(name)));
     }
 
@@ -262,15 +262,15 @@ public final class StateDirectory {
 
     /// Locks port allocation, from choosing ports until they are saved in a spec. Take this lock
     /// before [#lock()], never after it.
-    public FileLock choosingPorts() throws IOException {
-        made();
+    public FileLock lockPorts() throws IOException {
+        ensureCreated();
         requireWritable(root);
         return FileLock.of(root.resolve("ports.lock"));
     }
 
     /// Locks the state directory for changes such as registering a cluster name.
     public FileLock lock() throws IOException {
-        made();
+        ensureCreated();
         requireWritable(root);
         return FileLock.of(root.resolve("state.lock"));
     }

@@ -63,7 +63,7 @@ class ResponseMapperTest {
                                 .build());
 
         assertThat(ResponseMapper.alarms(status)).containsExactly("CORRUPT");
-        assertThat(Alarm.among(status.errors()))
+        assertThat(Alarm.parseAll(status.errors()))
                 .containsExactly(new Alarm(MemberId.NONE, "CORRUPT"));
     }
 

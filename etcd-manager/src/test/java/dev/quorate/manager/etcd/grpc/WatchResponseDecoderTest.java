@@ -36,7 +36,7 @@ final class WatchResponseDecoderTest {
             assertThat(read.bytes()).isEqualTo(bytes.length);
             assertThat(read.created()).isEqualTo(sent.getCreated());
             switch (read.message()) {
-                case Message.Cancelled(var compactRevision, var reason) -> {
+                case Message.Canceled(var compactRevision, var reason) -> {
                     assertThat(sent.getCanceled()).isTrue();
                     assertThat(compactRevision).isEqualTo(sent.getCompactRevision());
                     assertThat(reason).isEqualTo(sent.getCancelReason());

@@ -31,7 +31,7 @@ class DataInstallerTest {
     void createsDataDirectoryAndMovesData() throws Exception {
         var prepared = prepared(scratch.resolve("tmp/member"));
 
-        member.local.place(member.host, prepared);
+        member.local.installData(member.host, prepared);
 
         assertPlaced();
         assertThat(prepared).doesNotExist();
@@ -40,9 +40,9 @@ class DataInstallerTest {
     @Test
     void isIdempotent() throws Exception {
         var prepared = prepared(scratch.resolve("tmp/member"));
-        member.local.place(member.host, prepared);
+        member.local.installData(member.host, prepared);
 
-        member.local.place(member.host, prepared);
+        member.local.installData(member.host, prepared);
 
         assertPlaced();
     }
@@ -52,7 +52,7 @@ class DataInstallerTest {
         member.writeData();
         var prepared = prepared(scratch.resolve("tmp/member"));
 
-        assertThatThrownBy(() -> member.local.place(member.host, prepared))
+        assertThatThrownBy(() -> member.local.installData(member.host, prepared))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
                         e -> assertThat(e.code()).isEqualTo(ErrorCode.DATA_PRESENT));
@@ -65,7 +65,7 @@ class DataInstallerTest {
     void rejectsDirectoryWithoutWal() throws Exception {
         var prepared = Files.createDirectories(scratch.resolve("tmp/member"));
 
-        assertThatThrownBy(() -> member.local.place(member.host, prepared))
+        assertThatThrownBy(() -> member.local.installData(member.host, prepared))
                 .isInstanceOf(IllegalArgumentException.class);
 
         assertThat(member.paths.dataDir()).doesNotExist();
@@ -83,7 +83,7 @@ class DataInstallerTest {
             Files.createDirectories(partial);
             Files.writeString(partial.resolve("0.wal"), "half");
 
-            member.local.place(member.host, prepared);
+            member.local.installData(member.host, prepared);
 
             assertPlaced();
             assertThat(member.paths.dataDir().resolve("member.partial")).doesNotExist();

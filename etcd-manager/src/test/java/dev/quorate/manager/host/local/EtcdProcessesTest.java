@@ -24,10 +24,10 @@ class EtcdProcessesTest {
         var elsewhere = start("etcd", "--data-dir=" + scratch.resolve("elsewhere"));
         var reader = start("less", data.resolve("etcd").toString());
         try {
-            assertThat(new EtcdProcesses(place).end(FakeMember.PATIENCE)).isTrue();
+            assertThat(new EtcdProcesses(place).killAll(FakeMember.TIMEOUT)).isTrue();
 
             for (var ended : List.of(member, tool)) {
-                assertThat(ended.waitFor(FakeMember.PATIENCE.toSeconds(), TimeUnit.SECONDS))
+                assertThat(ended.waitFor(FakeMember.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                         .isTrue();
             }
             assertThat(List.of(elsewhere, reader)).allMatch(Process::isAlive);

@@ -29,7 +29,7 @@ import java.util.Optional;
 /// Its directory names contain all kinds of shell metacharacters.
 public final class FakeMember implements AutoCloseable {
     static final Instant NOW = Instant.parse("2026-03-01T10:15:02Z");
-    public static final Duration PATIENCE = Duration.ofSeconds(20);
+    public static final Duration TIMEOUT = Duration.ofSeconds(20);
     static final MemberId ID = MemberId.parse("8e9e05c52164694d");
 
     /// Writes a WAL segment, then blocks on an empty pipe.
@@ -40,7 +40,7 @@ public final class FakeMember implements AutoCloseable {
 
     static final String IGNORE_TERM = "trap '' TERM; " + SERVE;
 
-    final Path home;
+    final Path stateDirectory;
     final Path binary;
     public final HostSpec host;
     final MemberPaths paths;
@@ -48,14 +48,14 @@ public final class FakeMember implements AutoCloseable {
 
     public FakeMember(Path scratch) throws IOException {
         var odd = Files.createDirectories(scratch.resolve("it's 100% \"$(odd)\" `x` \\n;&|*"));
-        home = odd.resolve("home");
+        stateDirectory = odd.resolve("home");
         binary = Files.createDirectories(odd.resolve("bin")).resolve("etcd");
         if (!Files.exists(binary)) {
             Files.copy(Path.of("/bin/sh").toRealPath(), binary);
         }
         host = hostAt(odd.resolve("data dir"));
         paths = MemberPaths.of(host);
-        local = new LocalHost(home, InstantSource.fixed(NOW));
+        local = new LocalHost(stateDirectory, InstantSource.fixed(NOW));
     }
 
     static HostSpec hostAt(Path dataDir) {
@@ -75,11 +75,11 @@ public final class FakeMember implements AutoCloseable {
                 NOW);
     }
 
-    public LaunchSpec order(State state) throws IOException {
-        return order(identity(state), SERVE);
+    public LaunchSpec launchSpec(State state) throws IOException {
+        return launchSpec(identity(state), SERVE);
     }
 
-    LaunchSpec order(IdentityRecord identity, String script) throws IOException {
+    LaunchSpec launchSpec(IdentityRecord identity, String script) throws IOException {
         return new LaunchSpec(binary, sha256(binary), List.of("-c", script, "etcd"), identity);
     }
 
@@ -89,14 +89,14 @@ public final class FakeMember implements AutoCloseable {
 
     void permitAndStart(String script) throws IOException, InterruptedException {
         local.writeRecord(host, identity(State.PERMITTED));
-        local.start(host, order(identity(State.PERMITTED), script));
+        local.start(host, launchSpec(identity(State.PERMITTED), script));
         awaitData();
     }
 
     public void awaitData() throws IOException, InterruptedException {
         assertThat(
                         Await.until(
-                                PATIENCE,
+                                TIMEOUT,
                                 () ->
                                         DataDirInspector.of(paths.member())
                                                 == HostFacts.Data.PRESENT))

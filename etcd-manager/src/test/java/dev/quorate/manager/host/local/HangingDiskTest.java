@@ -43,7 +43,7 @@ class HangingDiskTest {
         assertThat(member.local.inspect(member.host, MOMENT)).isEmpty();
         var waiting = blockedThreads();
 
-        var again = new LocalHost(member.home, InstantSource.system());
+        var again = new LocalHost(member.stateDirectory, InstantSource.system());
         assertThat(again.inspect(member.host, LONG)).as("returns without waiting again").isEmpty();
         assertThat(blockedThreads()).isEqualTo(waiting).isPositive();
 

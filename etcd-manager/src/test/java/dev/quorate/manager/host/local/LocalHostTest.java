@@ -94,7 +94,7 @@ class LocalHostTest {
 
         assertThat(DataDirInspector.of(dead.resolve("data/member")))
                 .isEqualTo(HostFacts.Data.UNREADABLE);
-        assertThatThrownBy(() -> member.local.inspect(host, FakeMember.PATIENCE))
+        assertThatThrownBy(() -> member.local.inspect(host, FakeMember.TIMEOUT))
                 .isInstanceOf(FileSystemException.class)
                 .hasMessageContaining("data.quorate.json");
     }
@@ -106,7 +106,7 @@ class LocalHostTest {
         var identity = member.local.inspect(member.host).identity().orElseThrow();
         assertThat(identity.device()).isPresent();
 
-        IdentityFile.write(member.paths.identityRecord(), identity.on(0x811));
+        IdentityFile.write(member.paths.identityRecord(), identity.withDevice(0x811));
 
         assertThat(member.local.inspect(member.host).otherVolume())
                 .contains("was on device 8:17 when prod-h1 joined", "is now on device");
@@ -136,8 +136,8 @@ class LocalHostTest {
                 31 26 8:17 / /srv/etcd rw,relatime shared:4 - ext4 /dev/sdb1 rw,emergency_ro
                 """);
 
-        assertThat(new Device(0x811).givenUp(mounts)).isTrue();
-        assertThat(new Device(0x801).givenUp(mounts)).isFalse();
+        assertThat(new Device(0x811).isEmergencyReadOnly(mounts)).isTrue();
+        assertThat(new Device(0x801).isEmergencyReadOnly(mounts)).isFalse();
     }
 
     @Test
@@ -189,7 +189,7 @@ class LocalHostTest {
         Files.writeString(member.paths.identityRecord(), "{}");
 
         assertThat(member.local.inspect(member.host).record())
-                .isInstanceOf(MemberRecord.Damaged.class);
+                .isInstanceOf(MemberRecord.Corrupt.class);
     }
 
     @Test
@@ -233,14 +233,14 @@ class LocalHostTest {
         var log = member.paths.log();
         member.permitAndStart(
                 FakeMember.SERVE + "; echo \"$x\"; read x <&3; echo \"$x\"; read x <&3");
-        member.local.shortenLog(member.host);
+        member.local.rotateLog(member.host);
         assertThat(member.paths.previousLog()).as("a small log is not rotated").doesNotExist();
         try (var file = new RandomAccessFile(log.toFile(), "rw")) {
             file.setLength(80L << 20);
         }
         say("before");
 
-        member.local.shortenLog(member.host);
+        member.local.rotateLog(member.host);
         assertThat(log).isEmptyFile();
         say("after");
 
@@ -257,11 +257,11 @@ class LocalHostTest {
         var log = member.paths.log();
         var before = Files.size(log);
         var fifo = member.paths.dataDir().resolveSibling("data dir.fifo");
-        assertThat(Await.until(FakeMember.PATIENCE, () -> Files.exists(fifo))).isTrue();
+        assertThat(Await.until(FakeMember.TIMEOUT, () -> Files.exists(fifo))).isTrue();
         Files.writeString(fifo, line + "\n", StandardOpenOption.WRITE);
         assertThat(
                         Await.until(
-                                FakeMember.PATIENCE,
+                                FakeMember.TIMEOUT,
                                 () -> Files.size(log) == before + line.length() + 1))
                 .isTrue();
     }
@@ -269,12 +269,12 @@ class LocalHostTest {
     @Test
     void rewritesModifiedStartGuardScript() throws Exception {
         member.permitAndStart();
-        member.local.stop(member.host, FakeMember.PATIENCE);
+        member.local.stop(member.host, FakeMember.TIMEOUT);
         var script = onlyScript();
         var content = Files.readString(script);
         Files.writeString(script, "exit 0");
 
-        member.local.start(member.host, member.order(State.STARTED));
+        member.local.start(member.host, member.launchSpec(State.STARTED));
 
         assertThat(onlyScript()).isEqualTo(script).hasContent(content);
         assertThat(member.isRunning()).isTrue();
@@ -289,7 +289,7 @@ class LocalHostTest {
     }
 
     private Path onlyScript() throws IOException {
-        try (var files = Files.list(member.home.resolve("guard"))) {
+        try (var files = Files.list(member.stateDirectory.resolve("guard"))) {
             var all = files.toList();
             assertThat(all).hasSize(1);
             return all.getFirst();

@@ -53,7 +53,7 @@ class QuarantineTest {
                                 .dataDir()
                                 .resolve("quarantine-20260301T101502Z-replaced-disk-gone"));
         assertQuarantined(quarantined);
-        assertThat(member.local.asides(member.host))
+        assertThat(member.local.listQuarantined(member.host))
                 .singleElement()
                 .satisfies(found -> {
                     assertThat(found.path()).isEqualTo(quarantined.orElseThrow());
@@ -73,7 +73,7 @@ class QuarantineTest {
         member.local.quarantine(member.host, "replaced");
 
         assertThat(member.local.quarantine(member.host, "replaced")).isEmpty();
-        assertThat(member.local.asides(member.host)).hasSize(1);
+        assertThat(member.local.listQuarantined(member.host)).hasSize(1);
     }
 
     @ParameterizedTest
@@ -89,13 +89,13 @@ class QuarantineTest {
                                 throw new Interrupted();
                             }
                         });
-        assertThatThrownBy(() -> interrupted.setAside(member.paths, "first"))
+        assertThatThrownBy(() -> interrupted.quarantine(member.paths, "first"))
                 .isInstanceOf(Interrupted.class);
         assertThat(recordIsKeptAlways()).isTrue();
 
         member.local.quarantine(member.host, "second");
 
-        var listed = member.local.asides(member.host);
+        var listed = member.local.listQuarantined(member.host);
         assertThat(listed).hasSize(1);
         assertThat(listed.getFirst().reason()).isEqualTo("first");
         assertQuarantined(Optional.of(listed.getFirst().path()));
@@ -128,8 +128,8 @@ class QuarantineTest {
         var quarantined = member.local.quarantine(member.host, "unknown").orElseThrow();
 
         assertThat(quarantined.resolve("quorate.json")).hasContent("what is this");
-        assertThat(member.local.asides(member.host).getFirst().record())
-                .isInstanceOf(MemberRecord.Damaged.class);
+        assertThat(member.local.listQuarantined(member.host).getFirst().record())
+                .isInstanceOf(MemberRecord.Corrupt.class);
     }
 
     @Test
@@ -139,7 +139,7 @@ class QuarantineTest {
             member.local.quarantine(member.host, "again");
         }
 
-        assertThat(member.local.asides(member.host))
+        assertThat(member.local.listQuarantined(member.host))
                 .extracting(QuarantinedData::reason)
                 .containsExactly("again", "again-2", "again-3");
     }
@@ -186,7 +186,7 @@ class QuarantineTest {
                                 "--data-dir=" + member.paths.dataDir())
                         .start();
         try {
-            assertThat(Await.until(FakeMember.PATIENCE, member::isRunning)).isTrue();
+            assertThat(Await.until(FakeMember.TIMEOUT, member::isRunning)).isTrue();
 
             assertThat(assertInUse(() -> member.local.quarantine(member.host, "replaced")))
                     .isEqualTo("quorate member stop prod-h1 -c prod");
@@ -212,11 +212,11 @@ class QuarantineTest {
                                             () ->
                                                     member.local.start(
                                                             member.host,
-                                                            member.order(State.JOINED)));
+                                                            member.launchSpec(State.JOINED)));
                             assertThat(refused.code()).isEqualTo(ErrorCode.ALREADY_RUNNING);
                         });
 
-        quarantine.setAside(member.paths, "replaced");
+        quarantine.quarantine(member.paths, "replaced");
 
         assertThat(member.isRunning()).isFalse();
     }
@@ -230,7 +230,7 @@ class QuarantineTest {
         Files.createSymbolicLink(quarantined.resolve("member/link"), outside);
         Files.createSymbolicLink(quarantined.resolve("member/up"), scratch);
 
-        member.local.purgeAside(member.host, quarantined.getFileName().toString());
+        member.local.purgeQuarantined(member.host, quarantined.getFileName().toString());
 
         assertThat(quarantined).doesNotExist();
         assertThat(outside).hasContent("precious");
@@ -257,7 +257,7 @@ class QuarantineTest {
                 member.paths.dataDir().resolve("quarantine-20260301T101502Z-x"),
                 member.paths.member());
 
-        assertThatThrownBy(() -> member.local.purgeAside(member.host, name))
+        assertThatThrownBy(() -> member.local.purgeQuarantined(member.host, name))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
                         e -> assertThat(e.code()).isEqualTo(ErrorCode.QUARANTINE_NOT_FOUND));
@@ -280,12 +280,13 @@ class QuarantineTest {
         try {
             assertThat(
                             Await.until(
-                                    FakeMember.PATIENCE,
+                                    FakeMember.TIMEOUT,
                                     () -> new ProcessTable().etcdOn(quarantined).isPresent()))
                     .isTrue();
 
             assertInUse(() ->
-                    member.local.purgeAside(member.host, quarantined.getFileName().toString()));
+                    member.local.purgeQuarantined(
+                            member.host, quarantined.getFileName().toString()));
 
             assertThat(quarantined.resolve("member/wal/0.wal")).exists();
         } finally {
@@ -314,12 +315,13 @@ class QuarantineTest {
     /// Returns the record as written, including the device number.
     private MemberRecord.Present joined() throws IOException {
         var device = Device.of(member.paths.dataDir());
-        return new MemberRecord.Present(FakeMember.identity(State.JOINED).on(device.number()));
+        return new MemberRecord.Present(
+                FakeMember.identity(State.JOINED).withDevice(device.number()));
     }
 
     private boolean recordIsKeptAlways() throws IOException {
         return Files.exists(member.paths.identityRecord())
-                || member.local.asides(member.host).stream()
+                || member.local.listQuarantined(member.host).stream()
                         .anyMatch(data -> data.record() instanceof MemberRecord.Present);
     }
 

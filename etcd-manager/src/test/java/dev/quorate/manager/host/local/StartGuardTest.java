@@ -61,11 +61,11 @@ class StartGuardTest {
     void refusesSecondStartOnUsedPermit() throws Exception {
         var permitted = FakeMember.identity(State.PERMITTED);
         member.local.writeRecord(member.host, permitted);
-        member.local.start(member.host, member.order(permitted, "exit 0"));
-        assertThat(Await.until(FakeMember.PATIENCE, () -> !member.isRunning())).isTrue();
+        member.local.start(member.host, member.launchSpec(permitted, "exit 0"));
+        assertThat(Await.until(FakeMember.TIMEOUT, () -> !member.isRunning())).isTrue();
         assertThat(member.paths.member()).doesNotExist();
 
-        assertRefused(member.order(State.PERMITTED), ErrorCode.DATA_LOST);
+        assertRefused(member.launchSpec(State.PERMITTED), ErrorCode.DATA_LOST);
     }
 
     @ParameterizedTest
@@ -74,7 +74,7 @@ class StartGuardTest {
         member.local.writeRecord(member.host, FakeMember.identity(state));
         Files.createDirectories(member.paths.dataDir());
 
-        var refused = assertRefused(member.order(state), ErrorCode.DATA_LOST);
+        var refused = assertRefused(member.launchSpec(state), ErrorCode.DATA_LOST);
 
         assertThat(refused.failure()).isEqualTo(Failure.REFUSED);
         assertThat(refused.getMessage()).contains("prod-h1", member.paths.dataDir().toString());
@@ -86,7 +86,7 @@ class StartGuardTest {
     void refusesMemberWhoseVolumeIsMissing() throws Exception {
         member.local.writeRecord(member.host, FakeMember.identity(State.JOINED));
 
-        assertRefused(member.order(State.JOINED), ErrorCode.DATA_LOST);
+        assertRefused(member.launchSpec(State.JOINED), ErrorCode.DATA_LOST);
 
         assertThat(member.paths.dataDir()).doesNotExist();
     }
@@ -97,7 +97,7 @@ class StartGuardTest {
         Files.createDirectories(member.paths.member().resolve("wal"));
         Files.writeString(member.paths.member().resolve("wal/0.tmp"), "");
 
-        assertRefused(member.order(State.JOINED), ErrorCode.DATA_LOST);
+        assertRefused(member.launchSpec(State.JOINED), ErrorCode.DATA_LOST);
     }
 
     @ParameterizedTest
@@ -106,7 +106,7 @@ class StartGuardTest {
         member.local.writeRecord(member.host, FakeMember.identity(state));
         member.writeData();
 
-        member.local.start(member.host, member.order(state));
+        member.local.start(member.host, member.launchSpec(state));
 
         assertThat(member.isRunning()).isTrue();
         assertThat(member.local.inspect(member.host).identity().map(IdentityRecord::state))
@@ -118,7 +118,7 @@ class StartGuardTest {
         member.local.writeRecord(member.host, FakeMember.identity(State.PERMITTED));
         member.writeData();
 
-        assertRefused(member.order(State.PERMITTED), ErrorCode.DATA_PRESENT);
+        assertRefused(member.launchSpec(State.PERMITTED), ErrorCode.DATA_PRESENT);
 
         assertRecordIs(State.PERMITTED);
     }
@@ -128,7 +128,7 @@ class StartGuardTest {
         member.local.writeRecord(member.host, FakeMember.identity(State.PLACED));
         Files.createDirectories(member.paths.dataDir());
 
-        assertRefused(member.order(State.PLACED), ErrorCode.DATA_NOT_PLACED);
+        assertRefused(member.launchSpec(State.PLACED), ErrorCode.DATA_NOT_PLACED);
 
         assertRecordIs(State.PLACED);
     }
@@ -137,7 +137,7 @@ class StartGuardTest {
     void refusesWithoutRecord() throws Exception {
         member.writeData();
 
-        assertRefused(member.order(State.JOINED), ErrorCode.RECORD_MISSING);
+        assertRefused(member.launchSpec(State.JOINED), ErrorCode.RECORD_MISSING);
     }
 
     @Test
@@ -153,7 +153,7 @@ class StartGuardTest {
                         with("manager-1", "uid-1", "c1-7f3a", "prod-h1", new MemberId(7)))) {
             IdentityFile.write(member.paths.identityRecord(), others);
 
-            assertRefused(member.order(ours, FakeMember.SERVE), ErrorCode.RECORD_MISMATCH);
+            assertRefused(member.launchSpec(ours, FakeMember.SERVE), ErrorCode.RECORD_MISMATCH);
         }
     }
 
@@ -164,7 +164,7 @@ class StartGuardTest {
                 member.host, with("manager-1", "uid-1", "c1-7f3a", "prodxh1", FakeMember.ID));
 
         var order =
-                member.order(
+                member.launchSpec(
                         with("manager-1", "uid-1", "c1-7f3a", "prod.h1", FakeMember.ID),
                         FakeMember.SERVE);
 
@@ -184,14 +184,14 @@ class StartGuardTest {
                         good.replace("  \"writtenAt\"", "  \"state\": \"PERMITTED\",\n  \"x\""))) {
             Files.writeString(member.paths.identityRecord(), bad);
 
-            assertRefused(member.order(State.JOINED), ErrorCode.RECORD_UNREADABLE);
+            assertRefused(member.launchSpec(State.JOINED), ErrorCode.RECORD_UNREADABLE);
         }
     }
 
     @Test
     void refusesBinaryWithWrongDigest() throws Exception {
         member.local.writeRecord(member.host, FakeMember.identity(State.PERMITTED));
-        var order = member.order(State.PERMITTED);
+        var order = member.launchSpec(State.PERMITTED);
         Files.writeString(member.binary, "another");
 
         var refused = assertRefused(order, ErrorCode.DIGEST_MISMATCH);
@@ -206,10 +206,10 @@ class StartGuardTest {
         member.local.writeRecord(member.host, FakeMember.identity(State.PERMITTED));
         Files.write(member.binary, new byte[] {0x7f, 'E', 'L', 'F', 0, 0, 0});
 
-        assertRefused(member.order(State.PERMITTED), ErrorCode.BINARY_UNUSABLE);
+        assertRefused(member.launchSpec(State.PERMITTED), ErrorCode.BINARY_UNUSABLE);
         Files.setPosixFilePermissions(member.binary, PosixFilePermissions.fromString("rw-------"));
-        assertRefused(member.order(State.PERMITTED), ErrorCode.BINARY_UNUSABLE);
-        var order = member.order(State.PERMITTED);
+        assertRefused(member.launchSpec(State.PERMITTED), ErrorCode.BINARY_UNUSABLE);
+        var order = member.launchSpec(State.PERMITTED);
         Files.delete(member.binary);
         assertRefused(order, ErrorCode.BINARY_UNUSABLE);
 
@@ -220,12 +220,12 @@ class StartGuardTest {
     void refusesSecondEtcdOnSameDirectory() throws Exception {
         member.permitAndStart();
         var first = member.running().pid();
-        var guard = new StartGuard(member.home.resolve("guard"), new ProcessTable());
+        var guard = new StartGuard(member.stateDirectory.resolve("guard"), new ProcessTable());
 
         var refused =
                 catchThrowableOfType(
                         OperatorException.class,
-                        () -> guard.start(member.paths, member.order(State.STARTED)));
+                        () -> guard.start(member.paths, member.launchSpec(State.STARTED)));
 
         assertThat(refused.code()).isEqualTo(ErrorCode.ALREADY_RUNNING);
         assertThat(member.running().pid()).isEqualTo(first);
@@ -236,9 +236,9 @@ class StartGuardTest {
         member.permitAndStart();
         var first = member.running().pid();
         ProcessHandle.of(first).orElseThrow().destroyForcibly();
-        assertThat(Await.until(FakeMember.PATIENCE, () -> !member.isRunning())).isTrue();
+        assertThat(Await.until(FakeMember.TIMEOUT, () -> !member.isRunning())).isTrue();
 
-        member.local.start(member.host, member.order(State.STARTED));
+        member.local.start(member.host, member.launchSpec(State.STARTED));
 
         assertThat(member.running().pid()).isNotEqualTo(first);
     }
@@ -246,7 +246,7 @@ class StartGuardTest {
     @Test
     void startsOneProcessForConcurrentRequests() throws Exception {
         member.local.writeRecord(member.host, FakeMember.identity(State.PERMITTED));
-        var order = member.order(State.PERMITTED);
+        var order = member.launchSpec(State.PERMITTED);
         var failures = new ArrayList<Throwable>();
         var threads = new ArrayList<Thread>();
         for (var asker = 0; asker < 6; asker++) {
@@ -310,12 +310,13 @@ class StartGuardTest {
 
         member.local.start(
                 member.host,
-                member.order(FakeMember.identity(State.PERMITTED), "echo no such flag; exit 2"));
+                member.launchSpec(
+                        FakeMember.identity(State.PERMITTED), "echo no such flag; exit 2"));
 
-        assertThat(Await.until(FakeMember.PATIENCE, () -> !member.isRunning())).isTrue();
+        assertThat(Await.until(FakeMember.TIMEOUT, () -> !member.isRunning())).isTrue();
         assertThat(
                         Await.until(
-                                FakeMember.PATIENCE,
+                                FakeMember.TIMEOUT,
                                 () ->
                                         member.local
                                                 .inspect(member.host)
@@ -389,7 +390,7 @@ class StartGuardTest {
                                 "--name=m1",
                                 "--data-dir=/data/m1"));
 
-        assertThat(StartGuard.etcdToBe(guard))
+        assertThat(StartGuard.asEtcdProcess(guard))
                 .isEqualTo(
                         new ProcessTable.Entry(
                                 7, 40, List.of("/bin/etcd", "--name=m1", "--data-dir=/data/m1")));

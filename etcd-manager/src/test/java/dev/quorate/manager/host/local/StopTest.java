@@ -38,8 +38,8 @@ class StopTest {
     void stopsMemberAndIsIdempotent() throws Exception {
         member.permitAndStart();
 
-        member.local.stop(member.host, FakeMember.PATIENCE);
-        member.local.stop(member.host, FakeMember.PATIENCE);
+        member.local.stop(member.host, FakeMember.TIMEOUT);
+        member.local.stop(member.host, FakeMember.TIMEOUT);
 
         assertThat(member.isRunning()).isFalse();
         assertThat(member.local.inspect(member.host).data()).isEqualTo(HostFacts.Data.PRESENT);
@@ -181,7 +181,7 @@ class StopTest {
         Files.delete(member.paths.pidFile());
 
         assertThat(member.running().pid()).isEqualTo(pid);
-        member.local.stop(member.host, FakeMember.PATIENCE);
+        member.local.stop(member.host, FakeMember.TIMEOUT);
 
         assertThat(new ProcessTable().read(pid)).isEmpty();
     }
@@ -260,7 +260,7 @@ class StopTest {
                         .directory(member.paths.parent().toFile())
                         .start();
         try {
-            assertThat(Await.until(FakeMember.PATIENCE, member::isRunning)).isTrue();
+            assertThat(Await.until(FakeMember.TIMEOUT, member::isRunning)).isTrue();
             assertThat(member.running().pid()).isEqualTo(process.pid());
         } finally {
             process.destroyForcibly();
@@ -268,7 +268,7 @@ class StopTest {
     }
 
     private static void awaitTrue(Await.Condition condition) throws Exception {
-        assertThat(Await.until(FakeMember.PATIENCE, condition)).isTrue();
+        assertThat(Await.until(FakeMember.TIMEOUT, condition)).isTrue();
     }
 
     private static String stateOf(long pid) throws IOException {

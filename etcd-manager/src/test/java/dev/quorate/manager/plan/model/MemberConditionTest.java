@@ -30,10 +30,10 @@ class MemberConditionTest {
         var withoutList = new ClusterView(Shape.NOW, Optional.empty(), wiped.hosts());
         var healthy = Shape.of(HEALTHY, HEALTHY, HEALTHY).view();
 
-        var once = MemberCondition.after(Map.of(), wiped, Map.of(), Duration.ofHours(1));
-        var suspended = MemberCondition.after(once, wiped, Map.of(), Duration.ofHours(1));
-        var unseen = MemberCondition.after(suspended, withoutList, Map.of(), seconds(2));
-        var back = MemberCondition.after(unseen, healthy, Map.of(), seconds(1));
+        var once = MemberCondition.update(Map.of(), wiped, Map.of(), Duration.ofHours(1));
+        var suspended = MemberCondition.update(once, wiped, Map.of(), Duration.ofHours(1));
+        var unseen = MemberCondition.update(suspended, withoutList, Map.of(), seconds(2));
+        var back = MemberCondition.update(unseen, healthy, Map.of(), seconds(1));
 
         assertThat(once)
                 .containsOnly(Map.entry(SECOND, new MemberCondition(Kind.DATA_LOST, seconds(0))));
@@ -49,25 +49,25 @@ class MemberConditionTest {
         var unseen = Shape.of(HEALTHY, UNKNOWN, HEALTHY).view();
         var lasting = Map.of(SECOND, new MemberCondition(Kind.DATA_LOST, seconds(500)));
 
-        assertThat(MemberCondition.after(lasting, wiped, Map.of(), seconds(1)).get(SECOND))
+        assertThat(MemberCondition.update(lasting, wiped, Map.of(), seconds(1)).get(SECOND))
                 .isEqualTo(new MemberCondition(Kind.DATA_LOST, seconds(501)));
-        assertThat(MemberCondition.after(lasting, unseen, Map.of(), seconds(1)).get(SECOND))
+        assertThat(MemberCondition.update(lasting, unseen, Map.of(), seconds(1)).get(SECOND))
                 .isEqualTo(new MemberCondition(Kind.HOST_INSPECTION_FAILED, seconds(0)));
     }
 
     @Test
     void keepsRolledBackConditionAfterMemberCatchesUp() {
         var cluster = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY);
-        var back = cluster.showing(2, RollbackDetectorTest.logEnd(40)).view();
+        var back = cluster.withDiagnostics(2, RollbackDetectorTest.logEnd(40)).view();
 
-        var first = MemberCondition.after(Map.of(), back, Map.of(SECOND, 41L), seconds(1));
+        var first = MemberCondition.update(Map.of(), back, Map.of(SECOND, 41L), seconds(1));
         var caughtUp =
-                MemberCondition.after(first, cluster.view(), Map.of(SECOND, 41L), seconds(1));
+                MemberCondition.update(first, cluster.view(), Map.of(SECOND, 41L), seconds(1));
 
         assertThat(first)
                 .containsOnly(Map.entry(SECOND, new MemberCondition(Kind.ROLLED_BACK, seconds(0))));
         assertThat(caughtUp).containsKey(SECOND);
-        assertThat(MemberCondition.after(Map.of(), back, Map.of(SECOND, 40L), seconds(1)))
+        assertThat(MemberCondition.update(Map.of(), back, Map.of(SECOND, 40L), seconds(1)))
                 .isEmpty();
     }
 }

@@ -7,7 +7,7 @@ import static dev.quorate.manager.plan.model.Shape.Condition.WIPED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.manager.observe.HostView.Signs;
+import dev.quorate.manager.observe.HostView.Diagnostics;
 import dev.quorate.manager.plan.model.MemberCondition.Kind;
 import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
@@ -26,29 +26,34 @@ class RollbackDetectorTest {
     private static final MemberId SECOND = new MemberId(2);
 
     /// Returns diagnostics for a log that ends at the given index.
-    static Signs logEnd(long index) {
-        return new Signs(OptionalLong.of(index), "", List.of());
+    static Diagnostics logEnd(long index) {
+        return new Diagnostics(OptionalLong.of(index), "", List.of());
     }
 
     @Test
     void replacesRolledBackMemberInsteadOfStartingIt() {
-        var cluster = WatchedCluster.of(HEALTHY, DEAD, HEALTHY).showing(2, logEnd(40));
-        var rolledBack = cluster.onceAt(Map.of(SECOND, 41L));
+        var cluster = WatchedCluster.of(HEALTHY, DEAD, HEALTHY).withDiagnostics(2, logEnd(40));
+        var rolledBack = cluster.withAppliedIndexes(Map.of(SECOND, 41L));
 
-        assertThat(rolledBack.ailing(2, Kind.DATA_LOST, Duration.ofSeconds(9)).idle().reason())
+        assertThat(
+                        rolledBack
+                                .withCondition(2, Kind.DATA_LOST, Duration.ofSeconds(9))
+                                .idle()
+                                .reason())
                 .contains("rolled back", "ends at index 40", "had applied index 41");
-        assertThat(rolledBack.ailing(2, Kind.DATA_LOST, Duration.ofSeconds(10)).step())
+        assertThat(rolledBack.withCondition(2, Kind.DATA_LOST, Duration.ofSeconds(10)).step())
                 .isEqualTo(new RemoveMember(SECOND, "c-2"));
-        assertThat(cluster.onceAt(Map.of(SECOND, 40L)).step()).isInstanceOf(StartMember.class);
+        assertThat(cluster.withAppliedIndexes(Map.of(SECOND, 40L)).step())
+                .isInstanceOf(StartMember.class);
     }
 
     @Test
     void doesNotStartRolledBackMemberToRegainQuorum() {
         var cluster =
                 WatchedCluster.of(DEAD, DEAD, DEAD)
-                        .showing(1, logEnd(40))
-                        .showing(2, logEnd(90))
-                        .onceAt(Map.of(new MemberId(1), 80L, SECOND, 90L));
+                        .withDiagnostics(1, logEnd(40))
+                        .withDiagnostics(2, logEnd(90))
+                        .withAppliedIndexes(Map.of(new MemberId(1), 80L, SECOND, 90L));
 
         assertThat(cluster.step())
                 .isInstanceOfSatisfying(
@@ -59,7 +64,7 @@ class RollbackDetectorTest {
     void stopsRunningRolledBackMemberIfQuorumAllows() {
         var cluster =
                 WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY)
-                        .ailing(2, Kind.ROLLED_BACK, Duration.ZERO);
+                        .withCondition(2, Kind.ROLLED_BACK, Duration.ZERO);
 
         assertThat(cluster.step()).isEqualTo(new StopMember("h2", "c-2"));
     }
@@ -68,18 +73,18 @@ class RollbackDetectorTest {
     void takesNoActionWhenQuorumDependsOnRolledBackMember() {
         var refusal =
                 WatchedCluster.of(HEALTHY, HEALTHY, WIPED)
-                        .ailing(2, Kind.ROLLED_BACK, Duration.ZERO)
+                        .withCondition(2, Kind.ROLLED_BACK, Duration.ZERO)
                         .refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.ROLLED_BACK);
-        assertThat(refusal.hazard()).contains("c-2", "must not run", "1/3 healthy");
+        assertThat(refusal.problem()).contains("c-2", "must not run", "1/3 healthy");
     }
 
     @Test
     void replacesRolledBackMemberOnceStopped() {
         var cluster =
                 WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
-                        .ailing(2, Kind.ROLLED_BACK, Duration.ofSeconds(10));
+                        .withCondition(2, Kind.ROLLED_BACK, Duration.ofSeconds(10));
 
         assertThat(cluster.step()).isInstanceOf(RemoveMember.class);
     }

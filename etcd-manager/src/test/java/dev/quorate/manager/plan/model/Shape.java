@@ -200,7 +200,7 @@ public record Shape(List<Condition> members, int spares, EtcdVersion version) {
 
     /// Returns a history in which this operation was opened at [#NOW] and every learner is
     /// expected.
-    public ClusterHistory asking(Intent intent) {
+    public ClusterHistory history(Intent intent) {
         var joins = new ArrayList<Join>();
         for (int i = 1; i <= members.size(); i++) {
             if (members.get(i - 1).learner()) {
@@ -218,13 +218,13 @@ public record Shape(List<Condition> members, int spares, EtcdVersion version) {
                 Map.of(),
                 members.size(),
                 "run-1",
-                longAiling());
+                expiredGracePeriods());
     }
 
     /// Returns a state in which every unhealthy member has exceeded all grace periods.
-    private RemediationState longAiling() {
+    private RemediationState expiredGracePeriods() {
         var conditions = new HashMap<MemberId, MemberCondition>();
-        MemberCondition.after(Map.of(), view(), Map.of(), Duration.ZERO)
+        MemberCondition.update(Map.of(), view(), Map.of(), Duration.ZERO)
                 .forEach((id, memberCondition) ->
                         conditions.put(
                                 id,
@@ -247,10 +247,10 @@ public record Shape(List<Condition> members, int spares, EtcdVersion version) {
     }
 
     public Decision decide(Intent intent, int wanted) {
-        return new Planner().decide(spec(wanted), view(), asking(intent), NOW);
+        return new Planner().decide(spec(wanted), view(), history(intent), NOW);
     }
 
     public PlanPreview preview(Intent intent, int wanted) {
-        return PlanPreview.of(spec(wanted), view(), asking(intent), NOW);
+        return PlanPreview.of(spec(wanted), view(), history(intent), NOW);
     }
 }

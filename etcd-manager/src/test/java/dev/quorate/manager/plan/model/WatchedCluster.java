@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
-import dev.quorate.manager.observe.HostView.Signs;
-import dev.quorate.manager.observe.HostView.Trouble;
+import dev.quorate.manager.observe.HostView.Diagnostics;
+import dev.quorate.manager.observe.HostView.ExitCause;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.Membership.Member;
 import dev.quorate.manager.observe.ProbeResult.ForeignCluster;
@@ -40,7 +40,7 @@ public record WatchedCluster(
         ClusterSpec spec,
         ClusterView view,
         Map<MemberId, Long> appliedIndexes,
-        RemediationState vigil) {
+        RemediationState remediation) {
     public static final Instant NOW = Shape.NOW;
 
     public static WatchedCluster of(Shape.Condition... members) {
@@ -49,7 +49,7 @@ public record WatchedCluster(
 
     /// Returns a cluster with three desired members whose voters are all in the journal.
     public static WatchedCluster of(Shape shape) {
-        var vigil = shape.asking(new Intent.Repair()).vigil();
+        var remediation = shape.history(new Intent.Repair()).remediation();
         return new WatchedCluster(
                 shape,
                 shape.spec(3),
@@ -59,43 +59,43 @@ public record WatchedCluster(
                         Map.of(),
                         Map.of(),
                         Set.of(),
-                        vigil.voters(),
+                        remediation.voters(),
                         List.of(),
                         List.of(),
                         Suspensions.NONE,
                         Optional.empty()));
     }
 
-    public WatchedCluster wanted(ClusterSpec other) {
-        return new WatchedCluster(shape, other, view, appliedIndexes, vigil);
+    public WatchedCluster withSpec(ClusterSpec other) {
+        return new WatchedCluster(shape, other, view, appliedIndexes, remediation);
     }
 
-    public WatchedCluster seen(ClusterView other) {
-        return new WatchedCluster(shape, spec, other, appliedIndexes, vigil);
+    public WatchedCluster withView(ClusterView other) {
+        return new WatchedCluster(shape, spec, other, appliedIndexes, remediation);
     }
 
-    public WatchedCluster remembered(RemediationState other) {
+    public WatchedCluster withRemediation(RemediationState other) {
         return new WatchedCluster(shape, spec, view, appliedIndexes, other);
     }
 
-    public WatchedCluster onceAt(Map<MemberId, Long> indexes) {
-        return new WatchedCluster(shape, spec, view, indexes, vigil);
+    public WatchedCluster withAppliedIndexes(Map<MemberId, Long> indexes) {
+        return new WatchedCluster(shape, spec, view, indexes, remediation);
     }
 
     /// Changes a member's host.
     public WatchedCluster host(int number, UnaryOperator<HostView> change) {
         var hosts = new ArrayList<>(view.hosts());
         hosts.set(number - 1, change.apply(hosts.get(number - 1)));
-        return seen(new ClusterView(view.at(), view.membership(), hosts));
+        return withView(new ClusterView(view.at(), view.membership(), hosts));
     }
 
     /// Marks a member as exited with a known cause.
-    public WatchedCluster troubled(int number, Trouble trouble) {
+    public WatchedCluster exited(int number, ExitCause trouble) {
         return host(
                 number,
                 at ->
                         new HostView(
-                                at.host(),
+                                at.spec(),
                                 true,
                                 at.identity(),
                                 Optional.empty(),
@@ -110,7 +110,7 @@ public record WatchedCluster(
                 number,
                 at ->
                         new HostView(
-                                at.host(),
+                                at.spec(),
                                 true,
                                 at.identity(),
                                 Optional.of(NOW.minusSeconds(900)),
@@ -125,7 +125,7 @@ public record WatchedCluster(
                 number,
                 at ->
                         new HostView(
-                                at.host(),
+                                at.spec(),
                                 false,
                                 Optional.empty(),
                                 Optional.empty(),
@@ -140,13 +140,13 @@ public record WatchedCluster(
                 number,
                 at ->
                         new HostView(
-                                at.host(),
+                                at.spec(),
                                 false,
                                 Optional.empty(),
                                 Optional.empty(),
                                 HostView.Data.UNREADABLE,
-                                Optional.of(new Trouble(false, false, why)),
-                                at.answer()));
+                                Optional.of(new ExitCause(false, false, why)),
+                                at.probe()));
     }
 
     /// Moves a member to a host that is not in the spec.
@@ -176,168 +176,173 @@ public record WatchedCluster(
                                         : member)
                         .toList();
         var other = new Membership(list.clusterId(), list.raftTerm(), confirmed, members);
-        return seen(new ClusterView(view.at(), Optional.of(other), view.hosts()));
+        return withView(new ClusterView(view.at(), Optional.of(other), view.hosts()));
     }
 
     /// Makes a foreign cluster's member respond on the host's endpoint.
-    public WatchedCluster usurped(int number) {
-        return host(number, at -> at.answering(new ForeignCluster(0xbad, Shape.CLUSTER)));
+    public WatchedCluster withForeignEtcd(int number) {
+        return host(number, at -> at.withProbe(new ForeignCluster(0xbad, Shape.CLUSTER)));
     }
 
-    public WatchedCluster showing(int number, Signs signs) {
+    public WatchedCluster withDiagnostics(int number, Diagnostics signs) {
         return host(
                 number,
                 at ->
                         new HostView(
-                                at.host(),
+                                at.spec(),
                                 at.reachable(),
                                 at.identity(),
                                 at.runningSince(),
                                 at.data(),
-                                at.trouble(),
-                                at.answer(),
+                                at.exitCause(),
+                                at.probe(),
                                 signs));
     }
 
     /// Makes a host's disk read-only, as ext4 does after an error.
     public WatchedCluster readOnly(int number) {
-        return showing(
-                number, new Signs(OptionalLong.empty(), "", List.of(), OptionalLong.empty(), true));
+        return withDiagnostics(
+                number,
+                new Diagnostics(OptionalLong.empty(), "", List.of(), OptionalLong.empty(), true));
     }
 
-    public WatchedCluster ailing(int member, MemberCondition.Kind kind, Duration lasting) {
-        var conditions = new HashMap<>(vigil.ailments());
+    public WatchedCluster withCondition(int member, MemberCondition.Kind kind, Duration lasting) {
+        var conditions = new HashMap<>(remediation.conditions());
         conditions.put(new MemberId(member), new MemberCondition(kind, lasting));
-        return remembered(
+        return withRemediation(
                 new RemediationState(
                         conditions,
-                        vigil.restarts(),
-                        vigil.stopped(),
-                        vigil.voters(),
-                        vigil.replacements(),
-                        vigil.additions(),
-                        vigil.orders(),
-                        vigil.applied()));
+                        remediation.restarts(),
+                        remediation.stopped(),
+                        remediation.voters(),
+                        remediation.replacements(),
+                        remediation.additions(),
+                        remediation.suspensions(),
+                        remediation.appliedMembers()));
     }
 
     /// Sets the times at which the daemon restarted a host's member.
     public WatchedCluster restarted(String host, Instant... at) {
-        return remembered(
+        return withRemediation(
                 new RemediationState(
-                        vigil.ailments(),
+                        remediation.conditions(),
                         Map.of(host, List.of(at)),
-                        vigil.stopped(),
-                        vigil.voters(),
-                        vigil.replacements(),
-                        vigil.additions(),
-                        vigil.orders(),
-                        vigil.applied()));
+                        remediation.stopped(),
+                        remediation.voters(),
+                        remediation.replacements(),
+                        remediation.additions(),
+                        remediation.suspensions(),
+                        remediation.appliedMembers()));
     }
 
     /// Sets the times at which the daemon removed voters.
     public WatchedCluster replaced(Instant... at) {
-        return remembered(
+        return withRemediation(
                 new RemediationState(
-                        vigil.ailments(),
-                        vigil.restarts(),
-                        vigil.stopped(),
-                        vigil.voters(),
+                        remediation.conditions(),
+                        remediation.restarts(),
+                        remediation.stopped(),
+                        remediation.voters(),
                         List.of(at),
-                        vigil.additions(),
-                        vigil.orders(),
-                        vigil.applied()));
+                        remediation.additions(),
+                        remediation.suspensions(),
+                        remediation.appliedMembers()));
     }
 
     /// Sets the times at which the daemon added learners that were never promoted.
     public WatchedCluster joined(Instant... at) {
-        return remembered(
+        return withRemediation(
                 new RemediationState(
-                        vigil.ailments(),
-                        vigil.restarts(),
-                        vigil.stopped(),
-                        vigil.voters(),
-                        vigil.replacements(),
+                        remediation.conditions(),
+                        remediation.restarts(),
+                        remediation.stopped(),
+                        remediation.voters(),
+                        remediation.replacements(),
                         List.of(at),
-                        vigil.orders(),
-                        vigil.applied()));
+                        remediation.suspensions(),
+                        remediation.appliedMembers()));
     }
 
     /// Marks members as stopped by an operator.
     public WatchedCluster stopped(String... members) {
-        return remembered(
+        return withRemediation(
                 new RemediationState(
-                        vigil.ailments(),
-                        vigil.restarts(),
+                        remediation.conditions(),
+                        remediation.restarts(),
                         Set.of(members),
-                        vigil.voters(),
-                        vigil.replacements(),
-                        vigil.additions(),
-                        vigil.orders(),
-                        vigil.applied()));
+                        remediation.voters(),
+                        remediation.replacements(),
+                        remediation.additions(),
+                        remediation.suspensions(),
+                        remediation.appliedMembers()));
     }
 
     /// Sets the last applied number of voters.
     public WatchedCluster applied(int members) {
-        return remembered(
+        return withRemediation(
                 new RemediationState(
-                        vigil.ailments(),
-                        vigil.restarts(),
-                        vigil.stopped(),
-                        vigil.voters(),
-                        vigil.replacements(),
-                        vigil.additions(),
-                        vigil.orders(),
+                        remediation.conditions(),
+                        remediation.restarts(),
+                        remediation.stopped(),
+                        remediation.voters(),
+                        remediation.replacements(),
+                        remediation.additions(),
+                        remediation.suspensions(),
                         Optional.of(members)));
     }
 
     WatchedCluster paused(String reason, String user) {
-        return ordered(new Suspensions(Optional.of(new Pause(reason, user, NOW)), Map.of()));
+        return withSuspensions(
+                new Suspensions(Optional.of(new Pause(reason, user, NOW)), Map.of()));
     }
 
     /// Puts a member into maintenance.
     WatchedCluster maintained(int member, Instant until) {
         var order = new Maintenance("c-" + member, "ann", NOW.minusSeconds(9), until);
-        return ordered(new Suspensions(Optional.empty(), Map.of("h" + member, order)));
+        return withSuspensions(new Suspensions(Optional.empty(), Map.of("h" + member, order)));
     }
 
-    private WatchedCluster ordered(Suspensions suspensions) {
-        return remembered(
+    private WatchedCluster withSuspensions(Suspensions suspensions) {
+        return withRemediation(
                 new RemediationState(
-                        vigil.ailments(),
-                        vigil.restarts(),
-                        vigil.stopped(),
-                        vigil.voters(),
-                        vigil.replacements(),
-                        vigil.additions(),
+                        remediation.conditions(),
+                        remediation.restarts(),
+                        remediation.stopped(),
+                        remediation.voters(),
+                        remediation.replacements(),
+                        remediation.additions(),
                         suspensions,
-                        vigil.applied()));
+                        remediation.appliedMembers()));
     }
 
-    public Decision heal() {
-        return heal(NOW);
+    public Decision repair() {
+        return repair(NOW);
     }
 
     /// Returns the decision for an operator's command.
-    public Decision asked(Intent intent) {
-        return new Planner().decide(spec, view, shape.asking(intent), NOW);
+    public Decision decide(Intent intent) {
+        return new Planner().decide(spec, view, shape.history(intent), NOW);
     }
 
     /// @param since the last time at which the cluster was healthy
-    public Decision heal(Instant since) {
-        return new Planner().decide(spec, view, healing(since), NOW);
+    public Decision repair(Instant since) {
+        return new Planner().decide(spec, view, repairHistory(since), NOW);
     }
 
     public PlanPreview preview() {
-        return PlanPreview.of(spec, view, healing(NOW), NOW);
+        return PlanPreview.of(spec, view, repairHistory(NOW), NOW);
     }
 
     /// Returns all outstanding refusals and waits.
-    public List<Decision> standing() {
-        return new Planner().advise(spec, view, healing(NOW), NOW).standing().orElse(List.of());
+    public List<Decision> outstanding() {
+        return new Planner()
+                .plan(spec, view, repairHistory(NOW), NOW)
+                .outstanding()
+                .orElse(List.of());
     }
 
-    private ClusterHistory healing(Instant since) {
-        var known = shape.asking(new Intent.Repair());
+    private ClusterHistory repairHistory(Instant since) {
+        var known = shape.history(new Intent.Repair());
         var open = new OpenOperation("", new Intent.Repair(), since, since, Map.of());
         return new ClusterHistory(
                 Optional.of(open),
@@ -345,17 +350,17 @@ public record WatchedCluster(
                 appliedIndexes,
                 known.namesUsed(),
                 known.incarnation(),
-                vigil);
+                remediation);
     }
 
     /// Returns the next step.
     public PlanStep step() {
-        return Decided.first(heal());
+        return Decisions.first(repair());
     }
 
     /// Returns the refusal and asserts that its remedy contains a command.
     public Refuse refusal() {
-        var decision = heal();
+        var decision = repair();
         assertThat(decision).isInstanceOf(Refuse.class);
         assertThat(((Refuse) decision).remedy()).contains("quorate ");
         return (Refuse) decision;
@@ -363,7 +368,7 @@ public record WatchedCluster(
 
     /// Returns the wait and asserts that it is idle.
     public Wait idle() {
-        var decision = heal();
+        var decision = repair();
         assertThat(decision)
                 .isInstanceOfSatisfying(Wait.class, wait -> assertThat(wait.idle()).isTrue());
         return (Wait) decision;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.quorate.io.DurableFiles;
-import dev.quorate.manager.release.Bench;
 import dev.quorate.manager.release.TarWriter;
+import dev.quorate.manager.release.TestMachine;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -34,7 +34,7 @@ class ArchiveUnpackerTest {
 
     @Test
     void extractsOnlyBinaries() throws IOException {
-        unpack(Bench.archive("3.6.16"));
+        unpack(TestMachine.archive("3.6.16"));
 
         assertThat(unpacked()).containsExactly("etcd", "etcdctl", "etcdutl");
         assertThat(target.resolve("etcd"))
@@ -119,7 +119,7 @@ class ArchiveUnpackerTest {
 
     @Test
     void rejectsArchiveTruncatedAtAnyLength() throws IOException {
-        var whole = Bench.archive("3.6.16");
+        var whole = TestMachine.archive("3.6.16");
 
         for (int length = 0; length < whole.length; length++) {
             var part = Arrays.copyOf(whole, length);

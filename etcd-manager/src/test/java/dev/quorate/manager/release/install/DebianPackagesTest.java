@@ -2,10 +2,10 @@ package dev.quorate.manager.release.install;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.release.Bench;
-import dev.quorate.manager.release.InstallingTest;
+import dev.quorate.manager.release.InstallReleaseTest;
 import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.release.ReleaseProgress;
+import dev.quorate.manager.release.TestMachine;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -29,14 +29,14 @@ class DebianPackagesTest {
             """;
 
     @TempDir Path directory;
-    Bench bench;
+    TestMachine bench;
     Path log;
 
     @BeforeEach
     void makeBench() throws IOException {
-        bench = new Bench(directory);
+        bench = new TestMachine(directory);
         log = bench.directory("log");
-        var built = Bench.binaries(bench.directory("built"), "3.4.23");
+        var built = TestMachine.binaries(bench.directory("built"), "3.4.23");
         bench.program("apt-cache", "while read -r l; do echo \"$l\"; done < " + offers(""));
         bench.program(
                 "apt-get",
@@ -98,7 +98,7 @@ class DebianPackagesTest {
     }
 
     private String failure(String version) {
-        return InstallingTest.refusal(() ->
+        return InstallReleaseTest.refusal(() ->
                         bench.releases()
                                 .install(EtcdVersion.parse(version), ReleaseProgress.SILENT))
                 .problem();

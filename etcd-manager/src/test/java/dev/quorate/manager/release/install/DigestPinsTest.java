@@ -3,8 +3,8 @@ package dev.quorate.manager.release.install;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.io.Sha256;
-import dev.quorate.manager.release.Bench;
 import dev.quorate.manager.release.EtcdBinary;
+import dev.quorate.manager.release.TestMachine;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -25,7 +25,7 @@ class DigestPinsTest {
 
     @BeforeEach
     void makePins() {
-        pins = new DigestPins(cache, Clock.fixed(Bench.NOW, ZoneOffset.UTC));
+        pins = new DigestPins(cache, Clock.fixed(TestMachine.NOW, ZoneOffset.UTC));
     }
 
     @Test

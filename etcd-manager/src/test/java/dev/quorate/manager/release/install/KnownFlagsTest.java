@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.release.Bench;
 import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.release.TestMachine;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -48,12 +48,12 @@ class KnownFlagsTest {
             """;
 
     @TempDir Path directory;
-    Bench bench;
+    TestMachine bench;
 
     @BeforeEach
     void makeBench() throws IOException {
-        bench = new Bench(directory);
-        Bench.binaries(bench.path(), "3.6.16");
+        bench = new TestMachine(directory);
+        TestMachine.binaries(bench.path(), "3.6.16");
         help(HELP);
     }
 
@@ -76,7 +76,7 @@ class KnownFlagsTest {
     @Test
     void doesNotRunChangedBinary() throws Exception {
         var binaries = found();
-        Bench.tamper(binaries.etcd());
+        TestMachine.tamper(binaries.etcd());
 
         var refusal =
                 catchThrowableOfType(
@@ -103,7 +103,7 @@ class KnownFlagsTest {
 
     private void help(String text) throws IOException {
         var file = Files.writeString(bench.directory("help"), text);
-        Bench.executable(
+        TestMachine.executable(
                 bench.path().resolve("etcd"),
                 """
                 [ "$1" = --version ] && echo 'etcd Version: 3.6.16'

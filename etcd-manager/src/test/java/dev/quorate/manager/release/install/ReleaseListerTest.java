@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import dev.quorate.io.Sha256;
-import dev.quorate.manager.release.Bench;
 import dev.quorate.manager.release.InstalledRelease;
 import dev.quorate.manager.release.InstalledRelease.Pinned;
 import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.release.ReleaseProgress;
+import dev.quorate.manager.release.TestMachine;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -22,11 +22,11 @@ import java.nio.file.attribute.FileTime;
 
 class ReleaseListerTest {
     @TempDir Path directory;
-    Bench bench;
+    TestMachine bench;
 
     @BeforeEach
     void makeBench() throws IOException {
-        bench = new Bench(directory);
+        bench = new TestMachine(directory);
     }
 
     @Test
@@ -38,14 +38,14 @@ class ReleaseListerTest {
     @Test
     void listsReleasesInSearchOrder() throws Exception {
         var configured = bench.directory("configured");
-        Bench.binaries(configured.resolve("3.7.3"), "3.7.3");
-        Bench.binaries(configured.resolve("3.4.23"), "3.4.23");
+        TestMachine.binaries(configured.resolve("3.7.3"), "3.7.3");
+        TestMachine.binaries(configured.resolve("3.4.23"), "3.4.23");
         bench.with("QUORATE_ETCD_BIN", configured);
-        var path = Bench.binaries(bench.path(), "3.5.35");
+        var path = TestMachine.binaries(bench.path(), "3.5.35");
         bench.releases()
                 .importFrom(
                         EtcdVersion.parse("3.6.16"),
-                        Bench.binaries(bench.directory("brought"), "3.6.16"),
+                        TestMachine.binaries(bench.directory("brought"), "3.6.16"),
                         null,
                         ReleaseProgress.SILENT);
         bench.releases().find(EtcdVersion.parse("3.4.23"));
@@ -63,11 +63,11 @@ class ReleaseListerTest {
 
     @Test
     void marksBinaryChangedSincePinning() throws Exception {
-        var brought = Bench.binaries(bench.directory("brought"), "3.6.16");
+        var brought = TestMachine.binaries(bench.directory("brought"), "3.6.16");
         var version = EtcdVersion.parse("3.6.16");
         bench.releases().importFrom(version, brought, null, ReleaseProgress.SILENT);
         bench.releases().list();
-        Bench.tamper(bench.cached("3.6.16").resolve("etcd"));
+        TestMachine.tamper(bench.cached("3.6.16").resolve("etcd"));
 
         assertThat(bench.releases().list())
                 .singleElement()
@@ -79,8 +79,8 @@ class ReleaseListerTest {
     void doesNotRerunUnchangedBinary() throws Exception {
         Files.createDirectories(bench.cache());
         var runs = bench.directory("runs");
-        Bench.binaries(bench.path(), "3.6.16");
-        Bench.executable(
+        TestMachine.binaries(bench.path(), "3.6.16");
+        TestMachine.executable(
                 bench.path().resolve("etcd"),
                 "echo run >> %s; echo 'etcd Version: 3.6.16'\n".formatted(runs));
 
@@ -88,7 +88,7 @@ class ReleaseListerTest {
         assertThat(bench.releases().list()).isEqualTo(first);
         assertThat(runs).hasContent("run");
 
-        Bench.tamper(bench.path().resolve("etcd"));
+        TestMachine.tamper(bench.path().resolve("etcd"));
         assertThat(bench.releases().list()).isNotEqualTo(first);
         assertThat(Files.readAllLines(runs)).hasSize(2);
     }
@@ -96,7 +96,7 @@ class ReleaseListerTest {
     @Test
     void detectsRewrittenFileOfSameSize() throws Exception {
         Files.createDirectories(bench.cache());
-        Bench.binaries(bench.path(), "3.6.16");
+        TestMachine.binaries(bench.path(), "3.6.16");
         var first = bench.releases().list();
         var etcd = bench.path().resolve("etcd");
         var written = Files.getLastModifiedTime(etcd).toInstant();

@@ -3,7 +3,7 @@ package dev.quorate.manager.spec.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.quorate.manager.spec.Effort;
+import dev.quorate.manager.spec.ResourceUsage;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -183,7 +183,8 @@ class SpecFileTest {
     }
 
     private static SpecResult read(Path file) {
-        return Effort.small(() -> new SpecReader(SpecText.DEFAULT_STORE).read(file));
+        return ResourceUsage.withBoundedMemory(
+                () -> new SpecReader(SpecText.DEFAULT_STORE).read(file));
     }
 
     private static String problem(Path file) {

@@ -223,7 +223,7 @@ class SpecReaderTest {
                                   etcd:
                                 """);
 
-        assertThat(even.read(SpecOrigin.MANAGER).orThrow().members())
+        assertThat(even.read(SpecOrigin.STORED).orThrow().members())
                 .isEqualTo(Integer.parseInt(members));
         assertThat(even.problems())
                 .singleElement()
@@ -235,17 +235,17 @@ class SpecReaderTest {
     void shrinksRunningClusterByAtMostOneStep() {
         var reader = new SpecReader(SpecText.DEFAULT_STORE);
         var three = SpecText.good().text();
-        var now = reader.read("prod.yaml", three, SpecOrigin.PERSON).orThrow();
+        var now = reader.read("prod.yaml", three, SpecOrigin.USER).orThrow();
 
         assertThat(
-                        reader.changing(now.withMembers(5))
-                                .read("prod.yaml", three, SpecOrigin.PERSON)
+                        reader.withCurrentSpec(now.withMembers(5))
+                                .read("prod.yaml", three, SpecOrigin.USER)
                                 .orThrow())
                 .isEqualTo(now);
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() ->
-                        reader.changing(now.withMembers(7))
-                                .read("prod.yaml", three, SpecOrigin.PERSON)
+                        reader.withCurrentSpec(now.withMembers(7))
+                                .read("prod.yaml", three, SpecOrigin.USER)
                                 .orThrow())
                 .withMessageMatching(
                         "prod.yaml:\\d+:\\d+: spec.members: shrinking from 7 to 3 members is more"

@@ -1,7 +1,7 @@
 package dev.quorate.manager.spec.codec;
 
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.Effort;
+import dev.quorate.manager.spec.ResourceUsage;
 import dev.quorate.manager.spec.yaml.SpecProblem;
 
 import java.io.IOException;
@@ -50,11 +50,12 @@ public record SpecText(String text) {
     }
 
     SpecResult read() {
-        return read(SpecOrigin.PERSON);
+        return read(SpecOrigin.USER);
     }
 
     SpecResult read(SpecOrigin author) {
-        return Effort.small(() -> new SpecReader(DEFAULT_STORE).read("spec.yaml", text, author));
+        return ResourceUsage.withBoundedMemory(
+                () -> new SpecReader(DEFAULT_STORE).read("spec.yaml", text, author));
     }
 
     public ClusterSpec spec() {

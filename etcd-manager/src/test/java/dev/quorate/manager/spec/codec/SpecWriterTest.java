@@ -157,7 +157,7 @@ class SpecWriterTest {
             var yaml = SpecWriter.yaml(spec);
             Files.writeString(file, yaml);
 
-            var read = new SpecReader(SpecText.DEFAULT_STORE).readOwn(file).orThrow();
+            var read = new SpecReader(SpecText.DEFAULT_STORE).readStored(file).orThrow();
 
             assertThat(read).describedAs("seed %d:\n%s", seed, yaml).isEqualTo(spec);
             assertThat(SpecWriter.yaml(read)).isEqualTo(yaml);
@@ -188,7 +188,7 @@ class SpecWriterTest {
                             store(),
                             random.nextBoolean() ? List.of() : List.of(RECIPIENT, RECIPIENT),
                             random.nextBoolean() ? List.of() : List.of(RECIPIENT),
-                            maybe(timetable()),
+                            maybe(schedule()),
                             Optional.of(
                                     new FlushSettings(
                                             Duration.ofMillis(1_000 + random.nextInt(3_599_001)),
@@ -198,14 +198,14 @@ class SpecWriterTest {
                                     Duration.ofHours(1 + random.nextInt(800_000)),
                                     random.nextInt(3_661),
                                     random.nextInt(521)),
-                            maybe(new VerificationSettings(timetable(), 1 + random.nextInt(100)))),
+                            maybe(new VerificationSettings(schedule(), 1 + random.nextInt(100)))),
                     new ObjectiveSettings(
                             maybe(Duration.ofHours(1 + random.nextInt(8_000))),
                             maybe(Duration.ofSeconds(1 + random.nextInt(8_000)))),
-                    maybe(timetable()));
+                    maybe(schedule()));
         }
 
-        private CronSchedule timetable() {
+        private CronSchedule schedule() {
             return new CronSchedule(
                     Cron.parse(
                             oneOf(

@@ -118,13 +118,13 @@ class EtcdVersionTest {
         "3.5.5, loses users and roles"
     })
     void explainsWhyVersionIsUnsafe(String version, String reason) {
-        assertThat(EtcdVersion.parse(version).refusedAsTarget())
+        assertThat(EtcdVersion.parse(version).dataLossBug())
                 .hasValueSatisfying(text -> assertThat(text).contains(reason));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"3.4.23", "3.5.6", "3.5.35", "3.6.0", "3.6.16", "3.7.3"})
     void acceptsVersionsWithoutKnownDataLossBugs(String version) {
-        assertThat(EtcdVersion.parse(version).refusedAsTarget()).isEmpty();
+        assertThat(EtcdVersion.parse(version).dataLossBug()).isEmpty();
     }
 }

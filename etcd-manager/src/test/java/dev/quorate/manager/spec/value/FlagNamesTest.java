@@ -108,8 +108,8 @@ class FlagNamesTest {
     }
 
     private static List<String> problems(SpecText text) {
-        var reader = new SpecReader(SpecText.DEFAULT_STORE).knowing(ETCD_3_6);
-        return switch (reader.read("spec.yaml", text.text(), SpecOrigin.PERSON)) {
+        var reader = new SpecReader(SpecText.DEFAULT_STORE).withKnownFlags(ETCD_3_6);
+        return switch (reader.read("spec.yaml", text.text(), SpecOrigin.USER)) {
             case SpecResult.Valid(var _) -> List.of();
             case SpecResult.Invalid invalid ->
                     invalid.problems().stream()

@@ -19,18 +19,18 @@ class EventLogTest {
 
     @TempDir private Path directory;
 
-    private EventLog chronicle() {
+    private EventLog eventLog() {
         return new EventLog(directory.resolve("events.jsonl"));
     }
 
     @Test
     void mergesEventWithItsEnd() throws IOException {
         var refused = ClusterEvent.refusal(AT, "PAUSED", "paused", "quorate x", "daemon");
-        chronicle().append(refused);
-        chronicle().append(ClusterEvent.of(AT.plusSeconds(1), "resume", "resume", "ann"));
-        chronicle().append(refused.ended(AT.plusSeconds(2)));
+        eventLog().append(refused);
+        eventLog().append(ClusterEvent.of(AT.plusSeconds(1), "resume", "resume", "ann"));
+        eventLog().append(refused.ended(AT.plusSeconds(2)));
 
-        assertThat(chronicle().entries())
+        assertThat(eventLog().entries())
                 .containsExactly(
                         refused.ended(AT.plusSeconds(2)),
                         ClusterEvent.of(AT.plusSeconds(1), "resume", "resume", "ann"));
@@ -40,49 +40,49 @@ class EventLogTest {
     void endsOnlyMatchingEventAmongSimultaneousOnes() throws IOException {
         var one = ClusterEvent.refusal(AT, "DRIFT", "c-1 drifts", "quorate x", "daemon");
         var other = ClusterEvent.refusal(AT, "DRIFT", "c-2 drifts", "quorate x", "daemon");
-        chronicle().append(one);
-        chronicle().append(other);
-        chronicle().append(one.ended(AT.plusSeconds(2)));
+        eventLog().append(one);
+        eventLog().append(other);
+        eventLog().append(one.ended(AT.plusSeconds(2)));
 
-        assertThat(chronicle().entries()).containsExactly(one.ended(AT.plusSeconds(2)), other);
+        assertThat(eventLog().entries()).containsExactly(one.ended(AT.plusSeconds(2)), other);
     }
 
     @Test
     void ignoresTornLastLine() throws IOException {
         var entry = ClusterEvent.of(AT, "wait", "waiting", "daemon");
-        chronicle().append(entry);
+        eventLog().append(entry);
         Files.writeString(
                 directory.resolve("events.jsonl"), "{\"format\":1,", StandardOpenOption.APPEND);
 
-        assertThat(chronicle().entries()).containsExactly(entry);
+        assertThat(eventLog().entries()).containsExactly(entry);
     }
 
     @Test
     void tornLineDoesNotCorruptNextEntry() throws IOException {
         var entry = ClusterEvent.of(AT, "wait", "waiting", "daemon");
         Files.writeString(directory.resolve("events.jsonl"), "{\"format\":1,");
-        chronicle().append(entry);
+        eventLog().append(entry);
 
-        assertThat(chronicle().entries()).containsExactly(entry);
+        assertThat(eventLog().entries()).containsExactly(entry);
     }
 
     @Test
     void lineTornWithinCharacterDoesNotCorruptOthers() throws IOException {
         var entry = ClusterEvent.of(AT, "pause", "une panne à midi", "ann");
         Files.write(directory.resolve("events.jsonl"), new byte[] {'{', '"', (byte) 0xc3});
-        chronicle().append(entry);
+        eventLog().append(entry);
 
-        assertThat(chronicle().entries()).containsExactly(entry);
+        assertThat(eventLog().entries()).containsExactly(entry);
     }
 
     @Test
     void rotatesAndKeepsNewestEntries() throws IOException {
         var text = "x".repeat(100_000);
         for (var i = 0; i < 40; i++) {
-            chronicle().append(ClusterEvent.of(AT.plusSeconds(i), "wait", text, "daemon"));
+            eventLog().append(ClusterEvent.of(AT.plusSeconds(i), "wait", text, "daemon"));
         }
 
-        assertThat(chronicle().entries().getLast().at()).isEqualTo(AT.plusSeconds(39));
-        assertThat(chronicle().entries()).hasSizeBetween(10, 25);
+        assertThat(eventLog().entries().getLast().at()).isEqualTo(AT.plusSeconds(39));
+        assertThat(eventLog().entries()).hasSizeBetween(10, 25);
     }
 }

@@ -60,7 +60,7 @@ class StateDirectoryTest {
     }
 
     /// Writes to the journal without taking a lock.
-    private static void bringKeysBack(FileClusterState cluster) throws IOException {
+    private static void restoreKeys(FileClusterState cluster) throws IOException {
         cluster.journal().beginUnplanned("keys", "ann", "restore keys", 0, Instant.EPOCH);
     }
 
@@ -79,9 +79,9 @@ class StateDirectoryTest {
         for (ThrowingCallable write :
                 List.<ThrowingCallable>of(
                         stateDirectory::lock,
-                        stateDirectory::choosingPorts,
+                        stateDirectory::lockPorts,
                         () -> cluster.locks().take(Role.OPERATION, "cluster apply", "ann"),
-                        () -> bringKeysBack(cluster))) {
+                        () -> restoreKeys(cluster))) {
             assertThatExceptionOfType(OperatorException.class)
                     .isThrownBy(write)
                     .withMessageContaining("format 2, this version writes 1");
@@ -133,10 +133,10 @@ class StateDirectoryTest {
         for (ThrowingCallable write :
                 List.<ThrowingCallable>of(
                         stateDirectory::lock,
-                        stateDirectory::choosingPorts,
+                        stateDirectory::lockPorts,
                         () ->
                                 stateDirectory
-                                        .watch()
+                                        .daemonLocks()
                                         .takeYielding(Role.LEADER, "daemon run", "daemon"),
                         () ->
                                 cluster.locks()
@@ -145,7 +145,7 @@ class StateDirectoryTest {
                                                 "cluster apply",
                                                 "ann",
                                                 Duration.ofDays(1)),
-                        () -> bringKeysBack(cluster))) {
+                        () -> restoreKeys(cluster))) {
             assertThatExceptionOfType(OperatorException.class)
                     .isThrownBy(write)
                     .withMessageContaining("as root: it belongs to")

@@ -1,0 +1,253 @@
+package dev.quorate.backup.archiver;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import dev.quorate.backup.archiver.BaseSnapshots.Base;
+import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.log.LogCatalog.Run;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.status.ChainKeys;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.WatchClient;
+import dev.quorate.manager.etcd.WatchClient.StoreRevision;
+import dev.quorate.manager.etcd.WatchStream;
+import dev.quorate.manager.etcd.WatchStream.Change;
+import dev.quorate.manager.etcd.WatchStream.Message;
+import dev.quorate.manager.spec.value.StoreAddress;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/// Tests the archiver when revisions are compacted or skipped, or the cluster becomes unavailable.
+@Timeout(60)
+class ArchiveInterruptionTest {
+    private static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
+    private static final Endpoint MEMBER = new Endpoint("10.0.0.1", 1);
+
+    @TempDir private Path root;
+    private final SigningKey key = SigningKey.create();
+    private final List<Long> watchedFrom = new ArrayList<>();
+    private final ArrayDeque<WatchStream> watches = new ArrayDeque<>();
+    private final ArrayDeque<Base> bases = new ArrayDeque<>();
+    private WatchSources sources = () -> List.of(MEMBER);
+    private long revision;
+    private BackupStore store;
+    private ChangeLog log;
+    private SteppedArchiver archiver;
+
+    @BeforeEach
+    void open() throws IOException {
+        store =
+                Stores.openOrCreate(
+                        new StoreAddress.Directory(root.resolve("store")), StoreSettings.DEFAULT);
+        log = ChangeLog.open(store, "test", key.verifyingKey());
+        archiver =
+                new SteppedArchiver(
+                        new ArchiverSetup(
+                                "uid",
+                                LINEAGE,
+                                member(WatchClient.class),
+                                member(Etcd.class),
+                                () -> sources.inOrder(),
+                                _ -> bases.remove(),
+                                BackupRepository.open(store, "test"),
+                                log,
+                                "store",
+                                key,
+                                new ChainKeys(root.resolve("chains"), AgeRecipients.NONE),
+                                root.resolve("spool"),
+                                () -> {},
+                                ArchiveSettings.DEFAULT.withFlush(Duration.ofMillis(50), 1 << 20),
+                                InstantSource.system()));
+    }
+
+    @AfterEach
+    void close() {
+        store.close();
+    }
+
+    private <T> T member(Class<T> asked) {
+        return asked.cast(
+                Proxy.newProxyInstance(
+                        asked.getClassLoader(),
+                        new Class<?>[] {asked},
+                        (_, method, words) ->
+                                switch (method.getName()) {
+                                    case "revision" -> new StoreRevision(0xc1, revision);
+                                    case "readable" -> false;
+                                    case "watch" -> {
+                                        watchedFrom.add((long) words[1]);
+                                        yield watches.remove();
+                                    }
+                                    default -> throw new AssertionError(method);
+                                }));
+    }
+
+    @FunctionalInterface
+    private interface Next {
+        Optional<Message> next() throws EtcdException;
+    }
+
+    private static WatchStream watchOf(Next next) {
+        return new WatchStream() {
+            @Override
+            public Optional<Message> next(Duration wait) throws EtcdException {
+                return next.next();
+            }
+
+            @Override
+            public void close() {}
+        };
+    }
+
+    /// Uploading a large snapshot can take longer than etcd retains its history.
+    @Test
+    void startsChainBeforeSnapshotWhenCompactionOutrunsIt() throws Exception {
+        revision = 100;
+        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH));
+        bases.add(new Base(LINEAGE, 120, 50, Instant.EPOCH));
+        watches.add(watchOf(() -> Optional.of(new Message.Canceled(50, "compacted"))));
+        watches.add(
+                watchOf(() -> {
+                    archiver.stop();
+                    return Optional.of(changed(101));
+                }));
+
+        archiver.archive();
+        assertThat(archiver.publish()).isTrue();
+
+        assertThat(watchedFrom).containsExactly(11L, 101L);
+        assertThat(bases).as("the next snapshot is taken in the background").hasSize(1);
+        assertThat(archiver.status().archivedRevision())
+                .as("later revisions are not restorable yet")
+                .isEqualTo(10);
+
+        archiver.takePendingSnapshot();
+        archiver.takePendingSnapshot();
+
+        assertThat(bases).isEmpty();
+        assertThat(archiver.status().archivedRevision()).isEqualTo(101);
+        assertThat(log.catalog().gaps())
+                .singleElement()
+                .returns(11L, Gap::first)
+                .returns(49L, Gap::last);
+    }
+
+    @Test
+    void refetchesRevisionSkippedByOneWatch() throws Exception {
+        revision = 13;
+        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH));
+        watches.add(only(11, 13));
+        watches.add(only(12, 13));
+
+        archiver.archive();
+        publishAll();
+
+        assertThat(watchedFrom).containsExactly(11L, 12L);
+        assertThat(log.catalog().runs())
+                .singleElement()
+                .returns(11L, Run::first)
+                .returns(13L, Run::last);
+        assertThat(log.catalog().gaps()).isEmpty();
+    }
+
+    @Test
+    void recordsGapAndTakesSnapshotWhenAllWatchesSkipRevision() throws Exception {
+        revision = 13;
+        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH));
+        bases.add(new Base(LINEAGE, 13, 13, Instant.EPOCH));
+        watches.add(only(11, 13));
+        for (int again = 1; again < Archiver.SKIPS_MAX; again++) {
+            watches.add(only(13));
+        }
+        watches.add(only(14));
+
+        archiver.archive();
+        publishAll();
+
+        assertThat(log.catalog().runs())
+                .extracting(Run::first, Run::last)
+                .containsExactly(tuple(11L, 11L), tuple(14L, 14L));
+        assertThat(log.catalog().gaps())
+                .singleElement()
+                .returns(12L, Gap::first)
+                .returns(12L, Gap::last)
+                .returns("the members' watches skipped revisions 12 to 12", Gap::reason);
+    }
+
+    private void publishAll() throws InterruptedException {
+        while (archiver.status().spooledSegments() > 0) {
+            assertThat(archiver.publish()).isTrue();
+        }
+    }
+
+    /// Returns a watch that delivers these revisions and then stops the archiver.
+    private WatchStream only(long... revisions) {
+        var left = Arrays.stream(revisions).iterator();
+        return watchOf(() -> {
+            if (left.hasNext()) {
+                return Optional.of(changed(left.nextLong()));
+            }
+            archiver.stop();
+            return Optional.empty();
+        });
+    }
+
+    /// A restore needs these last changes most.
+    @Test
+    void finalizesLastChangesWhileNoMemberIsHealthy() throws Exception {
+        revision = 11;
+        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH));
+        var said = new ArrayDeque<Message>();
+        said.add(changed(11));
+        watches.add(
+                watchOf(() -> {
+                    if (said.isEmpty()) {
+                        sources = this::noMembers;
+                        throw new EtcdException(EtcdException.Kind.UNREACHABLE, "it is gone");
+                    }
+                    return Optional.of(said.remove());
+                }));
+
+        archiver.archive();
+
+        assertThat(archiver.status().spooledSegments()).isOne();
+    }
+
+    private static Message changed(long revision) {
+        return new Message.Changed(
+                List.of(new Change(false, revision, 0, new byte[] {0x0a, 1, 'k'})), false);
+    }
+
+    private List<Endpoint> noMembers() {
+        if (archiver.status().spooledSegments() > 0) {
+            archiver.stop();
+        }
+        return List.of();
+    }
+}

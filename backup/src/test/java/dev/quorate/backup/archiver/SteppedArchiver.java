@@ -1,0 +1,44 @@
+package dev.quorate.backup.archiver;
+
+import dev.quorate.backup.status.ArchiverStatus;
+
+import java.io.IOException;
+
+/// Runs the parts of an [Archiver] one at a time on a single thread, so that tests are
+/// deterministic.
+public final class SteppedArchiver {
+    private final Archiver archiver;
+
+    public SteppedArchiver(ArchiverSetup setup) {
+        archiver = new Archiver(setup);
+    }
+
+    /// Watches the cluster until the archiver is stopped, for example by the fake watch.
+    public void archive() throws IOException, InterruptedException {
+        archiver.archive();
+    }
+
+    /// Uploads one segment.
+    ///
+    /// @return true if the upload succeeded or the spool was empty
+    public boolean publish() throws InterruptedException {
+        return archiver.publish();
+    }
+
+    /// Takes the pending base snapshot, if any.
+    public void takePendingSnapshot() throws IOException, InterruptedException {
+        archiver.takePendingSnapshot();
+    }
+
+    public void cleanUp() throws IOException, InterruptedException {
+        archiver.cleanUp();
+    }
+
+    public void stop() {
+        archiver.stop();
+    }
+
+    public ArchiverStatus status() {
+        return archiver.status();
+    }
+}

@@ -1,0 +1,495 @@
+package dev.quorate.cli.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.Failure;
+import dev.quorate.cli.Shell;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.host.IdentityRecord;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.codec.SpecWriter;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.Journal;
+import dev.quorate.manager.state.ReconcileStatus;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/// The commands that errors suggest can be run as printed. The test cluster has no running members.
+class RemedyTest {
+    @TempDir Path directory;
+
+    private Shell shell;
+
+    @BeforeEach
+    void oneCluster() throws IOException {
+        shell = new Shell(directory.resolve("home"));
+        shell.register("dev");
+    }
+
+    private void become(State state) throws IOException {
+        var home = shell.environment().app().stateDirectory().cluster("dev").orElseThrow();
+        home.write(home.record().in(state));
+    }
+
+    @Test
+    void unconfirmedChangeSuggestsTheFullCommand() {
+        var paused = shell.run("cluster", "pause", "dev", "--reason", "moving the racks");
+        var destroyed = shell.run("cluster", "destroy", "-c", "dev");
+
+        assertThat(paused.exit()).isEqualTo(7);
+        assertThat(paused.err())
+                .contains(
+                        "next:  quorate cluster pause dev --reason 'moving the racks' --yes"
+                                + System.lineSeparator());
+        assertThat(destroyed.exit()).isEqualTo(7);
+        assertThat(destroyed.err())
+                .contains(
+                        "next:  quorate cluster destroy -c dev --confirm dev"
+                                + System.lineSeparator());
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "cluster status dev",
+                "cluster plan dev",
+                "cluster apply -c dev --yes",
+                "cluster scale 3 -c dev --dry-run",
+                "member list -c dev",
+                "member add -c dev",
+                "member replace dev-1 -c dev",
+                "member start -c dev"
+            })
+    void destroyedClusterIsReportedAsDestroyed(String line) throws IOException {
+        become(State.DESTROYED);
+
+        var result = shell.run(line.split(" "));
+
+        assertThat(result.exit()).isEqualTo(5);
+        assertThat(result.err())
+                .contains("cluster dev was destroyed", "quorate restore run -c dev --latest");
+    }
+
+    @Test
+    void dryRunRefusesToCreateExistingCluster() throws IOException {
+        become(State.ACTIVE);
+
+        var shown = shell.run("cluster", "create", "dev", "--local", "3", "--dry-run");
+
+        assertThat(shown.exit()).isEqualTo(6);
+        assertThat(shown.err()).contains("dev");
+    }
+
+    /// Runs, as a dry run, the command that the output suggests for resuming.
+    private Shell.Result goOn(Shell.Result told) {
+        var named =
+                Pattern.compile(
+                                "quorate (.+)  # resume it\\s+quorate cluster destroy dev  # or"
+                                        + " abandon it")
+                        .matcher(told.err());
+        assertThat(named.find()).as(told.err()).isTrue();
+        return shell.run((named.group(1) + " --dry-run").split(" "));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "cluster status dev",
+                "cluster plan dev",
+                "cluster apply -c dev --yes",
+                "member start -c dev"
+            })
+    void incompleteBootstrapSuggestsResumeInsteadOfRestore(String line) throws IOException {
+        become(State.BOOTSTRAPPING);
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            // Validating flags would require the etcd binary.
+            cluster.write(cluster.spec().withFlags(Map.of()));
+            begin(cluster, new Intent.Create("dev-1", List.of()), "cluster create dev");
+        }
+
+        var result = shell.run(line.split(" "));
+
+        assertThat(result.err()).doesNotContain("restore");
+        var again = goOn(result);
+        assertThat(again.exit()).as(again.err()).isZero();
+        assertThat(again.out()).contains("Would create cluster \"dev\": 1 member,");
+    }
+
+    private static void begin(Cluster cluster, Intent intent, String command) throws IOException {
+        var now = Instant.now();
+        cluster.state()
+                .journal()
+                .begin(Journal.id(intent, now), intent, "ann", command, 1, now)
+                .intent(new PlanStep.StopMember("local-1", "dev-1"), "", now);
+    }
+
+    @Test
+    void incompleteRestoreSuggestsItsOriginalCommand() throws IOException {
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            var known = cluster.record();
+            cluster.state()
+                    .write(
+                            new ClusterRecord(
+                                    known.format(),
+                                    known.name(),
+                                    known.uid(),
+                                    known.incarnation(),
+                                    known.createdAt(),
+                                    State.BOOTSTRAPPING,
+                                    "old at revision 7"));
+            begin(
+                    cluster,
+                    new Intent.Restore("dev-1", List.of()),
+                    "restore run -c old --latest --as dev --local 1");
+        }
+
+        var again = goOn(shell.run("cluster", "status", "dev"));
+
+        assertThat(again.exit()).as(again.err()).isEqualTo(5);
+        assertThat(again.err()).contains("\"old\"");
+    }
+
+    /// The incomplete cluster will store its own backups in a different location.
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void incompleteRestoreUnderSameNameStillUsesOriginalBackups(boolean served) throws IOException {
+        become(State.DESTROYED);
+        var store = directory.resolve("home/store");
+        Files.createDirectories(store.resolve("dev"));
+        var clusters = shell.environment().app().clusters();
+        try (var before = clusters.open("dev")) {
+            clusters.prepare(before.spec(), "dev/00000000000000c1-aa@7", Optional.empty()).close();
+        }
+        var unproven = shell.environment().app().stateDirectory().cluster("dev").orElseThrow();
+        if (served) {
+            var now = Instant.now();
+            var intent = new Intent.Restore("dev-1", List.of());
+            unproven.journal()
+                    .begin(Journal.id(intent, now), intent, "ann", "restore run", 1, now)
+                    .close("restored", List.of(MemberId.parse("8e9e05c52164694d")), now);
+        }
+
+        for (var state : List.of(State.BOOTSTRAPPING, State.DESTROYED)) {
+            become(state);
+            if (served && state == State.DESTROYED) {
+                unproven.markRestoreAbandoned();
+            }
+
+            assertThat(shell.run("backup", "verify", "-c", "dev").err())
+                    .contains(store.toString())
+                    .doesNotContain(directory.resolve("home/store-2").toString());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cluster status dev", "cluster plan dev", "cluster apply -c dev --yes"})
+    void incompleteDestroySuggestsFinishingOrCanceling(String line) throws IOException {
+        become(State.DESTROYING);
+
+        var result = shell.run(line.split(" "));
+
+        assertThat(result.err())
+                .containsSubsequence(
+                        "quorate cluster destroy dev  # finish it",
+                        "quorate cluster apply -c dev  # or keep the cluster");
+    }
+
+    @Test
+    void unreadableClusterDoesNotHideOthers() throws IOException {
+        shell.register("broken");
+        Files.writeString(shell.home().resolve("clusters/broken/cluster.yaml"), "colour: red");
+        shell.register("gone");
+        DurableFiles.deleteTree(shell.home().resolve("clusters/gone/pki"));
+
+        var list = shell.run("cluster", "list");
+
+        assertThat(list.exit()).isEqualTo(3);
+        assertThat(list.out())
+                .containsPattern("broken +UNKNOWN")
+                .containsPattern("dev +UNKNOWN +- +\\d")
+                .containsPattern("gone +UNKNOWN");
+        assertThat(list.err()).contains("warning: broken: ", "warning: gone: ");
+    }
+
+    /// The `ops resume` command that a timeout suggests has no cluster name, so it searches every
+    /// journal.
+    @Test
+    void corruptJournalDoesNotHideOperationsOfOtherClusters() throws IOException {
+        String id;
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            begin(cluster, new Intent.Reconcile(), "cluster apply -c dev");
+            id = cluster.state().journal().operations().getLast().id();
+        }
+        shell.register("broken");
+        Files.writeString(
+                Files.createDirectories(shell.home().resolve("clusters/broken/journal"))
+                        .resolve("20260101T000000.000Z-converge.jsonl"),
+                "torn\n");
+
+        var list = shell.run("ops", "list");
+        assertThat(list.exit()).isEqualTo(3);
+        assertThat(list.out()).contains(id);
+        assertThat(list.err()).contains("warning: broken: ");
+
+        var show = shell.run("ops", "show", id);
+        assertThat(show.exit()).as(show.err()).isZero();
+        assertThat(show.err()).contains("next:  quorate ops resume " + id);
+
+        var unknown = shell.run("ops", "resume", "another");
+        assertThat(unknown.exit()).isEqualTo(5);
+        assertThat(unknown.err()).contains("warning: broken: ", "operation \"another\" not found");
+    }
+
+    @Test
+    void daemonStatusShowsOtherClustersWhenOneIsUnreadable() throws IOException {
+        var home = shell.environment().app().stateDirectory();
+        home.cluster("dev")
+                .orElseThrow()
+                .write(
+                        ReconcileStatus.of(
+                                "refused",
+                                "QUORUM_LOST",
+                                "quorum lost",
+                                "bring back its hosts",
+                                Instant.EPOCH,
+                                Optional.empty()));
+        shell.register("broken");
+        Files.writeString(shell.home().resolve("clusters/broken/record.json"), "torn");
+
+        var status = shell.run("daemon", "status");
+
+        assertThat(status.exit()).isEqualTo(3);
+        assertThat(status.out())
+                .containsPattern("broken +none yet")
+                .containsPattern("dev +refused QUORUM_LOST");
+        assertThat(status.err()).contains("warning: broken: ", "bring back its hosts  # dev");
+    }
+
+    /// Removing the member first would leave only two of three members.
+    @Test
+    void movingAMemberSuggestsReplaceInsteadOfRemove() throws IOException {
+        var file = directory.resolve("changed.yaml");
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            // Validating flags would require the etcd binary.
+            var spec = cluster.spec().withFlags(Map.of());
+            var host = spec.hosts().getFirst();
+            var moved =
+                    new HostSpec(
+                            host.name(),
+                            host.address(),
+                            host.zone(),
+                            host.local(),
+                            host.clientPort(),
+                            host.peerPort(),
+                            host.dataDir().resolveSibling("elsewhere"));
+            Files.writeString(file, SpecWriter.yaml(spec.withHosts(List.of(moved))));
+        }
+
+        var plan = shell.run("cluster", "plan", "dev", "-f", file.toString());
+
+        assertThat(plan.exit()).as(plan.err()).isEqualTo(6);
+        assertThat(plan.err())
+                .contains(
+                        "copy these hosts unchanged from "
+                                + shell.home().resolve("clusters/dev/cluster.yaml"),
+                        "quorate member replace MEMBER --with HOST -c dev")
+                .doesNotContain("member remove");
+    }
+
+    @Test
+    void refusesToStartMembersWithADifferentEtcdVersion() throws IOException {
+        var mended = directory.resolve("mended.yaml");
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            var now = Instant.now();
+            var intent = new Intent.Reconcile();
+            var journal =
+                    cluster.state()
+                            .journal()
+                            .begin(
+                                    Journal.id(intent, now),
+                                    intent,
+                                    "ann",
+                                    "cluster apply -c dev",
+                                    1,
+                                    now);
+            journal.done(
+                    new PlanStep.StartMember("local-1", "dev-1", new PlanStep.StartMode.Resume()),
+                    Map.of("version", EtcdVersion.DEFAULT.toString()),
+                    now);
+            journal.close("1/1 members healthy", now);
+            // Validating flags would require the etcd binary.
+            var spec = cluster.spec().withFlags(Map.of());
+            Files.writeString(mended, SpecWriter.yaml(spec));
+            cluster.write(spec.withVersion(EtcdVersion.parse("3.5.35")));
+        }
+        var putRight =
+                "set version: %s in $QUORATE_HOME/clusters/dev/".formatted(EtcdVersion.DEFAULT);
+
+        var applied = shell.run("cluster", "apply", "-c", "dev", "--yes");
+        assertThat(applied.exit()).as(applied.err()).isEqualTo(Failure.REFUSED.exitCode());
+        assertThat(applied.err()).contains("next:  " + putRight);
+        assertThat(shell.run("cluster", "plan", "dev").err()).contains(putRight);
+
+        var again = shell.run("cluster", "plan", "dev", "-f", mended.toString());
+        assertThat(again.exit()).as(again.err()).isZero();
+        assertThat(again.err()).doesNotContain(putRight);
+    }
+
+    @Test
+    void refusedPlanPrintsReasonAndRemedy() {
+        var plan = shell.run("cluster", "plan", "dev");
+
+        assertThat(plan.exit()).isZero();
+        assertThat(plan.out()).contains("Refused: ");
+        assertThat(plan.err()).contains("next:  ");
+    }
+
+    @Test
+    void lostQuorumReportsRestorableRevision() throws IOException {
+        var unknown = shell.run("cluster", "plan", "dev");
+        var records = shell.environment().app().stateDirectory().cluster("dev").orElseThrow();
+        Files.writeString(
+                Files.createDirectories(records.directory().resolve("records"))
+                        .resolve("last-backup.json"),
+                """
+                {"format": 1, "id": "x", "revision": 41, "takenAt": "2026-03-01T11:00:00Z",
+                 "storedBytes": 4096, "location": "file:///store", "store": "file:///store",
+                 "compactRevision": -1, "tookMillis": 0, "suspect": false,
+                 "level": "structure", "elsewhere": []}
+                """);
+
+        var plan = shell.run("cluster", "plan", "dev");
+        var applied = shell.run("cluster", "apply", "-c", "dev", "--yes");
+
+        var newest = "the latest restorable point is revision 41 (2026-03-01T11:00:00Z)";
+        assertThat(unknown.out())
+                .contains("quorum lost", "no backup is recorded in the state directory");
+        assertThat(plan.out()).contains("quorum lost", newest);
+        assertThat(applied.exit()).isEqualTo(6);
+        assertThat(applied.err()).contains("quorum lost", newest, "quorate restore plan -c dev");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "backup now -c dev",
+                "backup list -c dev",
+                "restore plan -c dev --latest --to-file x.db",
+                "restore run -c dev --latest --to-file x.db --yes"
+            })
+    void unmountedStoreIsNotReportedAsEmpty(String line) throws IOException {
+        var home = shell.environment().app().stateDirectory();
+        Files.writeString(
+                Files.createDirectories(home.root().resolve("clusters/dev/records"))
+                        .resolve("last-backup.json"),
+                """
+                {"format": 1, "id": "x", "revision": 41, "takenAt": "2026-03-01T11:00:00Z",
+                 "storedBytes": 4096, "location": "file://%1$s/dev/snapshots/x/",
+                 "store": "file://%1$s",
+                 "compactRevision": -1, "tookMillis": 0, "suspect": false,
+                 "level": "structure", "elsewhere": []}
+                """
+                        .formatted(home.store()));
+
+        var run = shell.run(line.split(" "));
+
+        assertThat(run.exit()).isEqualTo(Failure.STORE_UNREACHABLE.exitCode());
+        assertThat(run.err())
+                .contains("the disk is not mounted", "mkdir -m 700 -p " + home.store() + "/dev");
+    }
+
+    /// Without the option, the suggested command would use the cluster's configured store.
+    @ParameterizedTest
+    @CsvSource({
+        "backup verify -c dev, backup now",
+        "backup show 2026 -c dev, backup list",
+        "dr status -c dev, dr drill"
+    })
+    void remedyRepeatsStoreOption(String line, String next) throws IOException {
+        var store = " --store file://" + Files.createDirectory(directory.resolve("kept"));
+
+        var run = shell.run((line + store).split(" "));
+
+        assertThat(run.err()).contains("next:  quorate " + next + " -c dev" + store);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cluster status dev", "member list -c dev"})
+    void printsMemberExitReasonBelowTheTable(String line) throws IOException {
+        var now = Instant.now();
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            var host = cluster.spec().hosts().getFirst();
+            Files.createDirectories(host.dataDir());
+            var owner = cluster.owner();
+            cluster.hosts()
+                    .writeRecord(
+                            host,
+                            new IdentityRecord(
+                                    owner.managerUid(),
+                                    "dev",
+                                    owner.clusterUid(),
+                                    cluster.record().incarnation(),
+                                    "dev-1",
+                                    Optional.empty(),
+                                    Optional.empty(),
+                                    IdentityRecord.State.JOINED,
+                                    now));
+            Files.writeString(
+                    host.dataDir().resolveSibling("local-1.log"),
+                    """
+                    {"level":"fatal","msg":"discovery failed","error":"listen tcp 127.0.0.1:23790: bind: address already in use"}
+                    """);
+        }
+
+        var shown = shell.run(line.split(" "));
+
+        assertThat(shown.err()).contains("note:  dev-1: port taken: ", "already in use");
+    }
+
+    @Test
+    void showsNoNextBackupWithoutDaemon() {
+        var status = shell.run("cluster", "status", "dev");
+
+        assertThat(status.out()).contains("/dev; none recorded").doesNotContain("next in");
+    }
+
+    @Test
+    void missingScheduleSuggestsEditingTheSpec() {
+        var run = shell.run("backup", "schedule", "run", "drill", "-c", "dev");
+
+        assertThat(run.exit()).isEqualTo(5);
+        assertThat(run.err())
+                .contains("clusters/dev/cluster.yaml", "quorate cluster apply -c dev -f COPY");
+    }
+
+    @Test
+    void historyRecordsPauseAndResumeReasons() {
+        shell.run("cluster", "pause", "dev", "--reason", "moving the racks", "--yes");
+
+        var resumed = shell.run("cluster", "resume", "dev", "--reason", "racks moved", "--yes");
+
+        assertThat(resumed.exit()).as(resumed.err()).isZero();
+        assertThat(shell.run("cluster", "history", "dev", "--steps").out())
+                .contains("moving the racks", "racks moved");
+    }
+}

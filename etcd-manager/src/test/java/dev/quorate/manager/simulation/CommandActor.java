@@ -1,0 +1,56 @@
+package dev.quorate.manager.simulation;
+
+import dev.quorate.OperatorException;
+import dev.quorate.manager.control.Cluster.Request;
+import dev.quorate.manager.control.ClusterContext;
+import dev.quorate.manager.control.OperationListener;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.LockManager.Role;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+
+/// Runs an operator's command, starting with taking the operation lock.
+///
+/// @param change the spec change that the operation applies
+record CommandActor(
+        World world,
+        SimulatedProcess program,
+        ClusterContext context,
+        EtcdBinaries binaries,
+        Intent intent,
+        UnaryOperator<ClusterSpec> change)
+        implements Scheduler.ActorBody {
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
+
+    @Override
+    public void play() throws InterruptedException {
+        var what = intent.getClass().getSimpleName().toLowerCase(java.util.Locale.ROOT);
+        try (var hold = context.state().locks().claim(Role.OPERATION, what, "ann", Duration.ZERO)) {
+            world.log("%s took the operation lock", program.name());
+            world.stateDirectory().write(program, change.apply(world.stateDirectory().spec()));
+            var report =
+                    context.run(
+                            new Request(intent, what, "ann", TIMEOUT),
+                            hold,
+                            binaries,
+                            Optional.empty(),
+                            OperationListener.none());
+            if (intent instanceof Intent.Create) {
+                world.stateDirectory()
+                        .write(world.stateDirectory().record().in(ClusterRecord.State.ACTIVE));
+            }
+            world.log("%s: %s", program.name(), report.result());
+        } catch (OperatorException refused) {
+            world.log("%s: %s: %s", program.name(), refused.code(), refused.problem());
+            world.refused(refused.code().name());
+        } catch (IOException problem) {
+            world.log("%s: %s", program.name(), String.valueOf(problem.getMessage()));
+        }
+    }
+}

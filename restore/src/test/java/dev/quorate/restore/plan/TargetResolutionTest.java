@@ -1,0 +1,480 @@
+package dev.quorate.restore.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.RecoveryWindow.MissingRange;
+import dev.quorate.restore.plan.Resolution.Unreachable;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/// Tests resolving targets to revisions and restore chains.
+class TargetResolutionTest {
+    private static final LineageId OTHER = new LineageId("00000000000000c1-bb");
+
+    @TempDir private Path root;
+    private TestRepository shelf;
+
+    @BeforeEach
+    void open() throws Exception {
+        shelf = new TestRepository(root);
+    }
+
+    @AfterEach
+    void close() {
+        shelf.close();
+    }
+
+    private RestorePoint chosen(RestoreTarget target) throws Exception {
+        return shelf.resolver(Optional.empty()).resolve(target).orThrow();
+    }
+
+    private Unreachable unreachable(RestoreTarget target) throws Exception {
+        return (Unreachable) shelf.resolver(Optional.empty()).resolve(target);
+    }
+
+    private static RestoreTarget.Time at(Instant time) {
+        return new RestoreTarget.Time(time, time.toString());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "10, 10, 0",
+        "11, 10, 1",
+        "30, 10, 1",
+        "31, 10, 2",
+        "49, 10, 3",
+        "50, 50, 0",
+        "51, 50, 1",
+        "60, 50, 1"
+    })
+    void startsFromNearestEarlierSnapshot(long revision, long base, int segments) throws Exception {
+        shelf.archived();
+
+        var route = chosen(new RestoreTarget.Revision(revision)).chain();
+
+        assertThat(route.base().manifest().revision()).isEqualTo(base);
+        assertThat(route.segments()).hasSize(segments);
+        assertThat(route.truncates()).isFalse();
+    }
+
+    @Test
+    void truncatesLaterSnapshotWhenNoEarlierOneReachesRevision() throws Exception {
+        shelf.withAGap();
+
+        var choice = chosen(new RestoreTarget.Revision(37));
+
+        assertThat(choice.chain().base().manifest().revision()).isEqualTo(40);
+        assertThat(choice.chain().truncates()).isTrue();
+        assertThat(choice.warnings()).anySatisfy(text -> assertThat(text).contains("is truncated"));
+    }
+
+    /// This works without any local records.
+    @Test
+    void refusesLatestAndSuggestsRevisionBeforeMissingSegment() throws Exception {
+        shelf.base(10);
+        shelf.segment(11, 20);
+        shelf.segment(31, 40);
+
+        var refusal = unreachable(new RestoreTarget.Latest()).exception();
+
+        assertThat(refusal.failure().exitCode()).isEqualTo(13);
+        assertThat(refusal.problem())
+                .contains("archived up to revision 40", "only up to revision 20");
+        assertThat(refusal.remedy()).contains("--to-revision 20");
+    }
+
+    /// The fetch may find another chain.
+    @Test
+    void corruptSegmentDoesNotPreventResolution() throws Exception {
+        shelf.archived();
+        shelf.corruptSegment(31);
+
+        var choice = chosen(new RestoreTarget.Revision(35));
+
+        assertThat(choice.lost().last()).isEqualTo(60);
+        assertThat(choice.lost().events()).as("events cannot be counted").isEmpty();
+    }
+
+    /// A watch does not report users and roles.
+    @Test
+    void warnsAboutUsersAndRolesThatAreNotRestored() throws Exception {
+        shelf.users(3);
+        shelf.base(10);
+        shelf.segment(11, 20);
+        shelf.users(4);
+        shelf.segment(21, 30);
+
+        assertThat(chosen(new RestoreTarget.Revision(20)).warnings())
+                .anyMatch(text -> text.contains("are restored from the snapshot"))
+                .noneMatch(text -> text.contains("are not restored"));
+        assertThat(chosen(new RestoreTarget.Revision(30)).warnings())
+                .anyMatch(text -> text.contains("Users or roles changed between the snapshot"));
+    }
+
+    /// Otherwise revoked users would regain access.
+    @Test
+    void prefersLatestAuthRevisionToHigherVerificationLevel() throws Exception {
+        shelf.users(3);
+        shelf.verifiedBase(10);
+        shelf.users(4);
+        shelf.base(20);
+        shelf.segment(11, 30);
+
+        var route = chosen(new RestoreTarget.Revision(30)).chain();
+
+        assertThat(route.base().manifest().revision()).isEqualTo(20);
+        assertThat(chosen(new RestoreTarget.Revision(15)).chain().base().manifest().revision())
+                .isEqualTo(10);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"20, true", "21, false", "34, false", "35, true", "50, true", "51, false"})
+    void resolvesExactlyTheRecoveryWindow(long revision, boolean reachable) throws Exception {
+        shelf.withAGap();
+
+        var outcome =
+                shelf.resolver(Optional.empty()).resolve(new RestoreTarget.Revision(revision));
+
+        assertThat(outcome instanceof Resolution.Chosen).isEqualTo(reachable);
+    }
+
+    @Test
+    void suggestsNearestPointsAroundGap() throws Exception {
+        shelf.withAGap();
+
+        var refused = unreachable(new RestoreTarget.Revision(25));
+
+        assertThat(refused.code()).isEqualTo(ErrorCode.TARGET_IN_GAP);
+        assertThat(refused.before().orElseThrow().revision()).isEqualTo(20);
+        assertThat(refused.after().orElseThrow().revision()).isEqualTo(35);
+        assertThat(refused.exception().failure()).isEqualTo(Failure.TARGET_UNREACHABLE);
+        assertThat(refused.exception().remedy())
+                .contains("--to-revision 20 (2026-01-01T12:03:20Z)", "--to-revision 35");
+    }
+
+    /// Retention removed the revisions before 29. The following ones were deleted outside Quorate.
+    @Test
+    void doesNotApplyGapReasonToAdjacentMissingRevisions() throws Exception {
+        shelf.withAGap();
+        shelf.log()
+                .record(
+                        new Gap(TestRepository.LINEAGE, 1, 28, Gap.RETENTION, TestRepository.NOON),
+                        shelf.key);
+
+        assertThat(shelf.restorableCatalog().window().missing())
+                .containsExactly(
+                        new MissingRange(TestRepository.LINEAGE, 21, 28, List.of(Gap.RETENTION)),
+                        new MissingRange(TestRepository.LINEAGE, 29, 34, List.of()));
+    }
+
+    @Test
+    void suggestsEndOfWindowForLaterRevision() throws Exception {
+        shelf.archived();
+
+        var refused = unreachable(new RestoreTarget.Revision(61));
+
+        assertThat(refused.code()).isEqualTo(ErrorCode.TARGET_OUTSIDE_WINDOW);
+        assertThat(refused.before().orElseThrow().revision()).isEqualTo(60);
+        assertThat(refused.after()).isEmpty();
+    }
+
+    @Test
+    void latestIsEndOfArchive() throws Exception {
+        shelf.archived();
+
+        var choice = chosen(new RestoreTarget.Latest());
+
+        assertThat(choice.revision()).isEqualTo(60);
+        assertThat(choice.time().orElseThrow().notAfter()).isEqualTo(TestRepository.received(60));
+        assertThat(choice.lost().last()).isEqualTo(60);
+    }
+
+    @Test
+    void latestIsNewestSnapshotWithoutArchive() throws Exception {
+        shelf.base(10);
+        shelf.base(50);
+
+        var choice = chosen(new RestoreTarget.Latest());
+
+        assertThat(choice.revision()).isEqualTo(50);
+        assertThat(choice.chain().segments()).isEmpty();
+    }
+
+    @Test
+    void latestIgnoresTimestampFromClockThatRanAhead() throws Exception {
+        shelf.base(shelf.manifest(TestRepository.LINEAGE, 10, -1, TestRepository.received(9999)));
+        shelf.base(TestRepository.LINEAGE, 40, 35);
+
+        assertThat(chosen(new RestoreTarget.Latest()).revision()).isEqualTo(40);
+    }
+
+    @Test
+    void timeResolvesToLastRevisionReceivedByThen() throws Exception {
+        shelf.archived();
+
+        var choice = chosen(at(TestRepository.received(33).plusSeconds(5)));
+
+        assertThat(choice.revision()).isEqualTo(33);
+        assertThat(choice.explanation().getFirst())
+                .contains("revision 33", "between 2026-01-01T12:05:29Z and 2026-01-01T12:05:30Z");
+        assertThat(choice.explanation().get(1)).contains("revision 34");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"30, 30", "45, 45", "46, 46", "60, 60"})
+    void timeIsInclusiveAtSegmentBoundaries(long received, long revision) throws Exception {
+        shelf.archived();
+        var later =
+                shelf.resolver(
+                        Optional.of(new LiveRevision(60, true, TestRepository.received(1000))));
+
+        var choice = later.resolve(at(TestRepository.received(received))).orThrow();
+
+        assertThat(choice.revision()).isEqualTo(revision);
+    }
+
+    @Test
+    void reportsRevisionsThatMayAlsoPrecedeTime() throws Exception {
+        shelf.archived();
+
+        // Revision 34 was committed in the second before it was received.
+        var choice = chosen(at(TestRepository.received(34).minusMillis(500)));
+
+        assertThat(choice.revision()).isEqualTo(33);
+        assertThat(choice.explanation())
+                .anySatisfy(text -> assertThat(text).contains("1 later revision may"));
+    }
+
+    /// After an outage, the archiver received changes that the snapshot already contained.
+    @Test
+    void usesSnapshotToDateChangesThatWereArchivedLate() throws Exception {
+        shelf.archiverDownSince(TestRepository.received(10));
+        shelf.archived();
+        shelf.base(shelf.manifest(TestRepository.LINEAGE, 40, -1, TestRepository.received(33)));
+
+        var choice = chosen(at(TestRepository.received(34)));
+
+        assertThat(choice.revision()).isEqualTo(40);
+        assertThat(choice.explanation().get(1)).contains("revision 41");
+        assertThat(chosen(at(TestRepository.received(32))).revision()).isEqualTo(32);
+    }
+
+    /// A later change may be the one that the user wants to undo.
+    @ParameterizedTest
+    @ValueSource(longs = {40, 45, 55})
+    void snapshotFromSlowClockDoesNotIncludeLaterChanges(long revision) throws Exception {
+        shelf.archived();
+        shelf.base(
+                shelf.manifest(TestRepository.LINEAGE, revision, -1, TestRepository.received(33)));
+
+        assertThat(chosen(at(TestRepository.received(34))).revision()).isEqualTo(34);
+    }
+
+    @Test
+    void refusesTimeInGapAndSuggestsBothNeighbors() throws Exception {
+        shelf.withAGap();
+
+        var refused = unreachable(at(TestRepository.received(30)));
+
+        assertThat(refused.code()).isEqualTo(ErrorCode.TARGET_IN_GAP);
+        assertThat(refused.before().orElseThrow().revision()).isEqualTo(20);
+        assertThat(refused.after().orElseThrow().revision()).isEqualTo(40);
+    }
+
+    @Test
+    void timeAfterLastChangeRequiresConfirmationFromCluster() throws Exception {
+        shelf.archived();
+        var time = TestRepository.received(60).plusSeconds(100);
+        var asked = time.plusSeconds(10);
+
+        assertThat(unreachable(at(time)).before().orElseThrow().revision()).isEqualTo(60);
+        var idle = shelf.resolver(Optional.of(new LiveRevision(60, true, asked)));
+        assertThat(idle.resolve(at(time)).orThrow().revision()).isEqualTo(60);
+        for (var other :
+                new LiveRevision[] {
+                    new LiveRevision(61, true, asked),
+                    new LiveRevision(60, false, asked),
+                    new LiveRevision(60, true, time.minusSeconds(1))
+                }) {
+            assertThat(shelf.resolver(Optional.of(other)).resolve(at(time)))
+                    .isInstanceOf(Unreachable.class);
+        }
+    }
+
+    @Test
+    void timeBetweenSnapshotsOfSameRevisionResolvesToThatRevision() throws Exception {
+        shelf.base(10);
+        var later =
+                shelf.manifest(
+                        TestRepository.LINEAGE,
+                        10,
+                        -1,
+                        TestRepository.received(10).plusSeconds(3600));
+        var first = shelf.restorableCatalog().usable().getFirst();
+        shelf.add(new Backup(later, first.signatureStatus(), Optional.empty(), false));
+
+        assertThat(chosen(at(TestRepository.received(10).plusSeconds(60))).revision())
+                .isEqualTo(10);
+    }
+
+    @Test
+    void timeBeforeFirstSnapshotIsOutsideWindow() throws Exception {
+        shelf.archived();
+
+        var refused = unreachable(at(TestRepository.received(9)));
+
+        assertThat(refused.code()).isEqualTo(ErrorCode.TARGET_OUTSIDE_WINDOW);
+        assertThat(refused.after().orElseThrow().revision()).isEqualTo(10);
+    }
+
+    @Test
+    void usesMostRecentLineageAndExplainsIt() throws Exception {
+        shelf.archived();
+        shelf.base(OTHER, 55, 50);
+        shelf.segment(OTHER, 56, 80);
+
+        var both = chosen(new RestoreTarget.Revision(58));
+        assertThat(both.lineage()).isEqualTo(OTHER);
+        assertThat(both.explanation().getFirst()).contains("2 lineages");
+        var older = chosen(new RestoreTarget.Revision(45));
+        assertThat(older.lineage()).isEqualTo(TestRepository.LINEAGE);
+        assertThat(older.explanation().getFirst()).contains("not the most recent");
+    }
+
+    @Test
+    void usesSpecifiedLineage() throws Exception {
+        shelf.archived();
+        shelf.base(OTHER, 55, 50);
+        shelf.segment(OTHER, 56, 80);
+
+        var earlier = chosen(new RestoreTarget.Revision(58, Optional.of(TestRepository.LINEAGE)));
+        assertThat(earlier.lineage()).isEqualTo(TestRepository.LINEAGE);
+        assertThat(earlier.revision()).isEqualTo(58);
+        assertThat(earlier.target().requested()).isEqualTo(TestRepository.LINEAGE + "@58");
+        var refused = unreachable(new RestoreTarget.Revision(45, Optional.of(OTHER)));
+        assertThat(refused.problem()).contains("of lineage " + OTHER);
+    }
+
+    /// The later lineage may eventually reach the same revision number.
+    @Test
+    void qualifiesNearestPointsWhenThereAreSeveralLineages() throws Exception {
+        shelf.archived();
+        shelf.base(OTHER, 65, 62);
+        shelf.segment(OTHER, 66, 80);
+
+        var between = unreachable(at(TestRepository.received(62)));
+
+        assertThat(between.exception().remedy())
+                .contains(
+                        "--to-revision " + TestRepository.LINEAGE + "@60 (",
+                        "--to-revision " + OTHER + "@65 (");
+    }
+
+    @Test
+    void suggestsOnlyPointsOfSpecifiedLineage() throws Exception {
+        shelf.archived();
+        shelf.base(OTHER, 65, 62);
+        shelf.segment(OTHER, 66, 80);
+
+        var behind =
+                unreachable(new RestoreTarget.Revision(61, Optional.of(TestRepository.LINEAGE)));
+
+        assertThat(behind.code()).isEqualTo(ErrorCode.TARGET_OUTSIDE_WINDOW);
+        assertThat(behind.before().orElseThrow().lineage()).isEqualTo(TestRepository.LINEAGE);
+        assertThat(behind.after()).isEmpty();
+    }
+
+    @Test
+    void reportsLaterLineagesAsLost() throws Exception {
+        shelf.archived();
+        shelf.base(OTHER, 65, 62);
+        shelf.segment(OTHER, 66, 80);
+
+        var earlier =
+                chosen(new RestoreTarget.Revision(60, Optional.of(TestRepository.LINEAGE))).lost();
+        assertThat(earlier.last()).isEqualTo(60);
+        assertThat(earlier.later()).containsExactly(OTHER);
+        assertThat(chosen(new RestoreTarget.Latest()).lost().later()).isEmpty();
+    }
+
+    @Test
+    void measuresLossAgainstRunningCluster() throws Exception {
+        shelf.archived();
+        var target = new RestoreTarget.Revision(40);
+
+        var kept = chosen(target).lost();
+        assertThat(kept)
+                .isEqualTo(new RestorePoint.DataLoss(60, Optional.of(20L), false, List.of()));
+        var live =
+                shelf.resolver(Optional.of(new LiveRevision(75, true, TestRepository.received(80))))
+                        .resolve(target)
+                        .orThrow()
+                        .lost();
+        assertThat(live)
+                .isEqualTo(new RestorePoint.DataLoss(75, Optional.empty(), true, List.of()));
+        var withoutQuorum =
+                shelf.resolver(
+                                Optional.of(
+                                        new LiveRevision(60, false, TestRepository.received(80))))
+                        .resolve(new RestoreTarget.Revision(60))
+                        .orThrow()
+                        .lost();
+        assertThat(withoutQuorum.live())
+                .as("unreachable members may have higher revisions")
+                .isFalse();
+    }
+
+    @Test
+    void reportsUnreadableSegment() throws Exception {
+        shelf.archived();
+        try (var files = Files.walk(shelf.directory())) {
+            var segment =
+                    files.filter(file -> file.toString().contains("00000000000000000031-"))
+                            .findFirst()
+                            .orElseThrow();
+            var bytes = Files.readAllBytes(segment);
+            bytes[bytes.length / 3] ^= 1;
+            Files.delete(segment);
+            Files.write(segment, bytes);
+        }
+
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(() -> chosen(at(TestRepository.received(33))))
+                .satisfies(damaged -> assertThat(damaged.failure()).isEqualTo(Failure.MISMATCH))
+                .satisfies(damaged ->
+                        assertThat(damaged.remedy())
+                                .contains("--to-revision " + TestRepository.LINEAGE + "@30"))
+                .withMessageContaining("revision 31");
+    }
+
+    @Test
+    void resolvesTimesCloseToRevisionBoundaries() throws Exception {
+        shelf.archived();
+        for (long revision = 11; revision < 60; revision++) {
+            for (var offset : new Duration[] {Duration.ZERO, Duration.ofSeconds(9)}) {
+                var choice = chosen(at(TestRepository.received(revision).plus(offset)));
+                assertThat(choice.revision()).as(revision + " " + offset).isEqualTo(revision);
+            }
+        }
+    }
+}

@@ -1,0 +1,355 @@
+package dev.quorate.tests.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.tests.fixture.AdjustableClock;
+import dev.quorate.tests.fixture.ManagedCluster;
+import dev.quorate.tests.fixture.ManagerLinks;
+import dev.quorate.tests.fixture.MemberProcess;
+import dev.quorate.tests.fixture.PeerLinks;
+import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.fixture.RecordingWriter;
+import dev.quorate.tests.fixture.Relay;
+import dev.quorate.tests.fixture.RunningCommand;
+import dev.quorate.tests.fixture.SlowDisk;
+import dev.quorate.tests.fixture.Volume;
+import dev.quorate.tests.healing.DaemonTestCluster;
+
+import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.function.Consumer;
+
+/// Tests that faults without data loss never cause a member to be replaced.
+@Tag("full")
+class TransientFaultsIT {
+    private static final long SEED = 20_261_124;
+
+    /// One-way delay, shorter than the election timeout.
+    private static final Duration LINK_DELAY = Duration.ofMillis(150);
+
+    /// etcd's default election timeout.
+    private static final Duration ELECTION = Duration.ofSeconds(1);
+
+    @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
+
+    /// Harmless faults and how often each is injected. The counts respect the daemon's limit of six
+    /// restarts per member and hour.
+    private enum Fault {
+        MEMBER_FROZEN(4),
+        MAJORITY_FROZEN(4),
+        DAEMON_FROZEN(4),
+        MEMBER_KILLED(4),
+        ALL_KILLED(1),
+        MACHINE_REBOOTED(2),
+        LINK_CUT(2),
+        LINK_ONE_WAY(2),
+        MANAGER_CUT_OFF(3),
+        DISK_SLOW(2),
+        DISK_FULL(2);
+
+        private final int times;
+
+        Fault(int times) {
+            this.times = times;
+        }
+    }
+
+    /// Network faults between running members.
+    private enum Partition {
+        ISOLATED,
+        INBOUND_DROPPED,
+        OUTBOUND_DROPPED,
+        ONE_PEER_UNREACHABLE,
+        SLOW
+    }
+
+    private @Nullable RunningCommand daemon;
+    private int victims;
+
+    @Test
+    void thirtyFaultsCauseNoMembershipChange() throws Exception {
+        var fixture = DaemonTestCluster.create(quorate, "benign");
+        daemon = fixture.startDaemon();
+        fixture.awaitActiveDaemon(daemon().pid());
+        var ids = ManagedCluster.each(fixture.status(), "id");
+        var random = new Random(SEED);
+        var kinds = new ArrayList<Fault>();
+        for (var kind : Fault.values()) {
+            kinds.addAll(Collections.nCopies(kind.times, kind));
+        }
+        Collections.shuffle(kinds, random);
+        // Full disks come last because they use up a member's hourly restarts.
+        kinds.sort(Comparator.comparing(Fault.DISK_FULL::equals));
+        assertThat(kinds).hasSize(30);
+        try (var writer = RecordingWriter.to(fixture.cluster())) {
+            for (var kind : kinds) {
+                inject(fixture, kind, random);
+                fixture.awaitHealthy();
+                assertThat(ManagedCluster.each(fixture.status(), "id")).isEqualTo(ids);
+            }
+            writer.awaitProgress();
+            System.out.printf(
+                    "%d faults: longest write gap %d ms, %d writes acknowledged%n",
+                    kinds.size(), writer.longestGap().toMillis(), writer.acknowledged());
+            writer.verifyAllPresent(fixture.cluster());
+        }
+        assertNoMembershipChange(fixture);
+    }
+
+    @Test
+    void partitionedMembersAreNotReplaced() throws Exception {
+        var fixture = DaemonTestCluster.create(quorate, "partitions");
+        fixture.awaitActiveDaemon(fixture.startDaemon().pid());
+        var ids = ManagedCluster.each(fixture.status(), "id");
+        var random = new Random(SEED);
+        try (var links = PeerLinks.among(fixture.cluster());
+                var writer = RecordingWriter.to(fixture.cluster())) {
+            for (var rift : Partition.values()) {
+                for (var role : List.of("leader", "follower")) {
+                    fixture.awaitHealthy();
+                    var victim = hostOf(fixture, role);
+                    applyPartition(links, rift, victim, others(fixture, victim));
+                    if (rift == Partition.ISOLATED) {
+                        fixture.awaitPartitioned(victim);
+                    }
+                    outlastGrace(random);
+                    links.reconnect();
+                    writer.awaitProgress();
+                }
+            }
+            fixture.awaitHealthy();
+            assertThat(ManagedCluster.each(fixture.status(), "id")).isEqualTo(ids);
+            System.out.printf(
+                    "%d partitions: longest write gap %d ms, %d writes acknowledged%n",
+                    2 * Partition.values().length,
+                    writer.longestGap().toMillis(),
+                    writer.acknowledged());
+            writer.verifyAllPresent(fixture.cluster());
+        }
+        assertNoMembershipChange(fixture);
+    }
+
+    private static void applyPartition(
+            PeerLinks links, Partition rift, String victim, List<String> others) {
+        for (var other : rift == Partition.ONE_PEER_UNREACHABLE ? others.subList(0, 1) : others) {
+            switch (rift) {
+                case ISOLATED, ONE_PEER_UNREACHABLE -> {
+                    links.drop(victim, other);
+                    links.drop(other, victim);
+                }
+                case INBOUND_DROPPED -> links.drop(other, victim);
+                case OUTBOUND_DROPPED -> links.drop(victim, other);
+                case SLOW -> {
+                    links.delay(victim, other, LINK_DELAY);
+                    links.delay(other, victim, LINK_DELAY);
+                }
+            }
+        }
+    }
+
+    private static String hostOf(DaemonTestCluster fixture, String role) {
+        return DaemonTestCluster.member(
+                        fixture.status(), seen -> seen.path("role").asString().equals(role))
+                .path("host")
+                .asString();
+    }
+
+    private static List<String> others(DaemonTestCluster fixture, String host) {
+        return ManagedCluster.each(fixture.status(), "host").stream()
+                .filter(each -> !each.equals(host))
+                .toList();
+    }
+
+    private static void assertNoMembershipChange(DaemonTestCluster fixture) {
+        for (var change : List.of("remove ", "add ", "promote ")) {
+            assertThat(fixture.stepCount(change)).as(change).isZero();
+        }
+    }
+
+    /// A clock jump must not shorten a grace period, delay a restart, or count earlier restarts
+    /// twice.
+    @Test
+    void clockJumpsCauseNoReplacement() throws Exception {
+        var fixture = DaemonTestCluster.create(quorate, "clocks");
+        var file = fixture.cluster().directory().resolve("cluster.yaml");
+        Files.writeString(file, Files.readString(file).replace("dataLost: 1s", "dataLost: 1h"));
+        var clock = AdjustableClock.in(quorate.home());
+        fixture.awaitActiveDaemon(quorate.start(clock, "daemon", "run", "--listen", "off").pid());
+        var ids = ManagedCluster.each(fixture.status(), "id");
+        var hosts = ManagedCluster.each(fixture.status(), "host");
+        try (var writer = RecordingWriter.to(fixture.cluster())) {
+            for (var hours : List.of(25, -25, 0)) {
+                fixture.awaitHealthyDecision();
+                var lost = hosts.get(victims++ % hosts.size());
+                var process = fixture.cluster().process(lost);
+                var data = fixture.cluster().dataDirectory(lost).resolve("member");
+                var away = quorate.home().resolve("away");
+                // Move the data first, so that the daemon cannot restart the member in between.
+                Files.move(data, away);
+                process.kill();
+                awaitGrace(fixture);
+                var started = fixture.daemonStepCount("start ");
+                clock.set(Duration.ofHours(hours));
+                // Restarting a second member makes the daemon reevaluate the first.
+                fixture.cluster().process(hosts.get(victims % hosts.size())).kill();
+                Awaitility.await("a restart")
+                        .atMost(Duration.ofMinutes(3))
+                        .until(() -> fixture.daemonStepCount("start ") > started);
+                awaitGrace(fixture);
+                Files.move(away, data);
+                fixture.awaitHealthy();
+            }
+            assertThat(ManagedCluster.each(fixture.status(), "id")).isEqualTo(ids);
+            writer.verifyAllPresent(fixture.cluster());
+        }
+        assertNoMembershipChange(fixture);
+    }
+
+    /// Waits until the daemon reports a grace period for the member with missing data.
+    private static void awaitGrace(DaemonTestCluster fixture) {
+        fixture.awaitDecision(
+                "a grace period",
+                decision -> decision.path("reason").asString("").contains("after a grace period"));
+    }
+
+    /// Split votes add terms, so the number of elections has only a lower bound.
+    @Test
+    void killingLeaderTwentyTimesCausesOnlyElections() throws Exception {
+        var fixture = DaemonTestCluster.create(quorate, "leaders");
+        fixture.awaitActiveDaemon(fixture.startDaemon().pid());
+        var ids = ManagedCluster.each(fixture.status(), "id");
+        try (var writer = RecordingWriter.to(fixture.cluster())) {
+            var before = raftTerm(fixture);
+            for (var kill = 0; kill < 20; kill++) {
+                fixture.awaitHealthy();
+                fixture.cluster().process(hostOf(fixture, "leader")).kill();
+                writer.awaitProgress();
+                fixture.cli().succeed("member", "start", "-c", "leaders", "--yes");
+            }
+            fixture.awaitHealthy();
+            var elections = raftTerm(fixture) - before;
+            System.out.printf(
+                    "20 leaders killed: %d elections, longest write gap %d ms%n",
+                    elections, writer.longestGap().toMillis());
+            assertThat(elections).isGreaterThanOrEqualTo(20);
+            assertThat(writer.longestGap()).isLessThan(ELECTION.multipliedBy(5));
+            assertThat(ManagedCluster.each(fixture.status(), "id")).isEqualTo(ids);
+            writer.verifyAllPresent(fixture.cluster());
+        }
+        assertNoMembershipChange(fixture);
+    }
+
+    private static long raftTerm(DaemonTestCluster fixture) {
+        return ManagedCluster.members(fixture.status())
+                .mapToLong(member -> member.path("raftTerm").asLong(0))
+                .max()
+                .orElseThrow();
+    }
+
+    private void inject(DaemonTestCluster fixture, Fault kind, Random random) throws Exception {
+        var processes = fixture.cluster().memberProcesses();
+        var one = processes.get(random.nextInt(processes.size()));
+        switch (kind) {
+            case MEMBER_KILLED -> processes.get(victims++ % processes.size()).kill();
+            case ALL_KILLED -> processes.forEach(MemberProcess::kill);
+            case MACHINE_REBOOTED -> {
+                daemon().kill();
+                processes.forEach(MemberProcess::kill);
+                daemon = fixture.startDaemon();
+            }
+            case MEMBER_FROZEN -> freeze(List.of(one.pid()), random);
+            case MAJORITY_FROZEN ->
+                    freeze(
+                            processes.stream()
+                                    .filter(process -> process.pid() != one.pid())
+                                    .map(MemberProcess::pid)
+                                    .toList(),
+                            random);
+            case DAEMON_FROZEN -> freeze(List.of(daemon().pid()), random);
+            case LINK_CUT ->
+                    injectLinkFault(
+                            fixture,
+                            relays -> relays.get(random.nextInt(relays.size())).cut(),
+                            random);
+            case LINK_ONE_WAY ->
+                    injectLinkFault(
+                            fixture,
+                            relays -> relays.get(random.nextInt(relays.size())).mute(),
+                            random);
+            case MANAGER_CUT_OFF ->
+                    injectLinkFault(fixture, relays -> relays.forEach(Relay::cut), random);
+            case DISK_SLOW -> slowDown(one, random);
+            case DISK_FULL -> {
+                if (Volume.isSupported()) {
+                    fixture.fillDisk("local-%d".formatted(1 + victims++ % 3));
+                } else {
+                    freezeInstead(kind, one, random);
+                }
+            }
+        }
+    }
+
+    /// Injects a fault between Quorate and the members. Peer traffic is unaffected.
+    private static void injectLinkFault(
+            DaemonTestCluster fixture, Consumer<List<Relay>> trouble, Random random)
+            throws Exception {
+        try (var links = ManagerLinks.to(fixture.cluster())) {
+            fixture.awaitHealthy();
+            trouble.accept(links.relays());
+            outlastGrace(random);
+            links.reconnect();
+            fixture.awaitHealthy();
+        }
+    }
+
+    private static void slowDown(MemberProcess member, Random random) throws Exception {
+        var disk = SlowDisk.under(member);
+        if (disk.isPresent()) {
+            try (var _ = disk.get()) {
+                outlastGrace(random);
+            }
+        } else {
+            freezeInstead(Fault.DISK_SLOW, member, random);
+        }
+    }
+
+    private static void freezeInstead(Fault kind, MemberProcess member, Random random)
+            throws Exception {
+        System.out.printf("%s is not supported on this machine; freezing a member instead%n", kind);
+        freeze(List.of(member.pid()), random);
+    }
+
+    private RunningCommand daemon() {
+        return Objects.requireNonNull(daemon, "the daemon was not started");
+    }
+
+    private static void freeze(List<Long> pids, Random random) throws Exception {
+        for (var pid : pids) {
+            DaemonTestCluster.signal(pid, "STOP");
+        }
+        outlastGrace(random);
+        for (var pid : pids) {
+            DaemonTestCluster.signal(pid, "CONT");
+        }
+    }
+
+    /// Waits longer than the grace period for lost data.
+    private static void outlastGrace(Random random) {
+        var until =
+                System.nanoTime()
+                        + DaemonTestCluster.GRACE.plusMillis(500 + random.nextInt(6_000)).toNanos();
+        Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> System.nanoTime() > until);
+    }
+}
