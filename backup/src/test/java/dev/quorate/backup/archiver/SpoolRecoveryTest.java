@@ -105,8 +105,8 @@ class SpoolRecoveryTest {
                 new ArchiverSetup(
                         "uid",
                         LINEAGE,
-                        unasked(WatchClient.class),
-                        unasked(Etcd.class),
+                        neverCalled(WatchClient.class),
+                        neverCalled(Etcd.class),
                         List::of,
                         _ -> new Base(LINEAGE, 100, compactRevision, Instant.EPOCH),
                         BackupRepository.open(store, "test"),
@@ -124,7 +124,7 @@ class SpoolRecoveryTest {
         return start;
     }
 
-    private static <T> T unasked(Class<T> members) {
+    private static <T> T neverCalled(Class<T> members) {
         return members.cast(
                 Proxy.newProxyInstance(
                         members.getClassLoader(),

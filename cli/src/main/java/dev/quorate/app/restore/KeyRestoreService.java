@@ -41,6 +41,11 @@ public record KeyRestoreService(AppContext app, BackupScope scope, TrustedSigner
     /// The selected keys. Closing removes the downloaded files.
     public record Selection(RestorePoint point, BackupKeys keys, StagedInputs inputs)
             implements AutoCloseable {
+        /// Reads the selected keys one at a time.
+        public void forEach(BackupKeys.Visitor visitor) throws IOException, InterruptedException {
+            keys.forEach(visitor);
+        }
+
         @Override
         public void close() throws IOException {
             inputs.close();

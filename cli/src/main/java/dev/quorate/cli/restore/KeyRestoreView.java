@@ -8,7 +8,6 @@ import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.Format;
 import dev.quorate.restore.keys.BackupKey;
-import dev.quorate.restore.keys.BackupKeys;
 import dev.quorate.restore.plan.RestorePoint;
 
 import java.io.IOException;
@@ -33,7 +32,8 @@ record KeyRestoreView(Terminal terminal, Format format) {
     }
 
     /// Prints the keys while they are read.
-    void keys(BackupKeys keys, boolean values) throws IOException, InterruptedException {
+    void keys(KeyRestoreService.Selection keys, boolean values)
+            throws IOException, InterruptedException {
         if (format.document()) {
             var items = terminal.items(format);
             keys.forEach(key -> items.item(KeyItem.of(key)));

@@ -104,7 +104,7 @@ public final class RestoreKeysCommand extends BaseCommand {
                 if (file != null) {
                     view.export(service.export(selection, file));
                 } else {
-                    view.keys(selection.keys(), values);
+                    view.keys(selection, values);
                 }
                 return ExitCode.DONE;
             }

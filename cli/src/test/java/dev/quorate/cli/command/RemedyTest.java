@@ -270,7 +270,7 @@ class RemedyTest {
                                 "refused",
                                 "QUORUM_LOST",
                                 "quorum lost",
-                                "bring back its hosts",
+                                "start its hosts",
                                 Instant.EPOCH,
                                 Optional.empty()));
         shell.register("broken");
@@ -282,7 +282,7 @@ class RemedyTest {
         assertThat(status.out())
                 .containsPattern("broken +none yet")
                 .containsPattern("dev +refused QUORUM_LOST");
-        assertThat(status.err()).contains("warning: broken: ", "bring back its hosts  # dev");
+        assertThat(status.err()).contains("warning: broken: ", "start its hosts  # dev");
     }
 
     /// Removing the member first would leave only two of three members.
@@ -318,7 +318,7 @@ class RemedyTest {
 
     @Test
     void refusesToStartMembersWithADifferentEtcdVersion() throws IOException {
-        var mended = directory.resolve("mended.yaml");
+        var fixed = directory.resolve("fixed.yaml");
         try (var cluster = shell.environment().app().clusters().open("dev")) {
             var now = Instant.now();
             var intent = new Intent.Reconcile();
@@ -339,7 +339,7 @@ class RemedyTest {
             journal.close("1/1 members healthy", now);
             // Validating flags would require the etcd binary.
             var spec = cluster.spec().withFlags(Map.of());
-            Files.writeString(mended, SpecWriter.yaml(spec));
+            Files.writeString(fixed, SpecWriter.yaml(spec));
             cluster.write(spec.withVersion(EtcdVersion.parse("3.5.35")));
         }
         var putRight =
@@ -350,7 +350,7 @@ class RemedyTest {
         assertThat(applied.err()).contains("next:  " + putRight);
         assertThat(shell.run("cluster", "plan", "dev").err()).contains(putRight);
 
-        var again = shell.run("cluster", "plan", "dev", "-f", mended.toString());
+        var again = shell.run("cluster", "plan", "dev", "-f", fixed.toString());
         assertThat(again.exit()).as(again.err()).isZero();
         assertThat(again.err()).doesNotContain(putRight);
     }

@@ -1,5 +1,7 @@
 package dev.quorate.manager.state;
 
+import com.fasterxml.jackson.annotation.JsonTypeName;
+
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.spec.value.MemberId;
@@ -218,7 +220,7 @@ public record Journal(JournalStorage storage) {
     }
 
     private static String kindOf(Intent intent) {
-        return intent.getClass().getSimpleName().toLowerCase(Locale.ROOT);
+        return intent.getClass().getAnnotation(JsonTypeName.class).value().toLowerCase(Locale.ROOT);
     }
 
     /// Resumes an interrupted operation.

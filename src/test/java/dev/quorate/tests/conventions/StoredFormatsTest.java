@@ -1,0 +1,106 @@
+package dev.quorate.tests.conventions;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonTypeName;
+
+import dev.quorate.manager.json.JsonFormat;
+
+import org.junit.jupiter.api.Test;
+
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.nio.file.Files;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/// Pins the field names, type names and enum values of the JSON files that Quorate stores locally,
+/// so that a rename in Java cannot change a file format unnoticed.
+///
+/// After a rename, keep the stored name with `@JsonProperty`. After an intended change of a format,
+/// rewrite the list with `-Dformat=apply`.
+class StoredFormatsTest {
+    private static final List<String> STORED_TYPES =
+            List.of(
+                    "backup.schedule.JobRun",
+                    "backup.schedule.ScheduleRecords$Pauses",
+                    "backup.schedule.ScheduleStatus",
+                    "backup.status.ArchiveWatermark",
+                    "backup.status.ArchiverHeartbeat",
+                    "backup.status.LatestBackup",
+                    "backup.status.RepositorySummary",
+                    "manager.plan.model.RemediationState$Suspensions",
+                    "manager.release.ReleaseRecord",
+                    "manager.release.install.BinaryInfoCache$CacheFile",
+                    "manager.release.install.DigestPins$PinFile",
+                    "manager.release.install.KnownFlags$CachedFlags",
+                    "manager.state.ClusterEvent",
+                    "manager.state.ClusterRecord",
+                    "manager.state.JournalEntry",
+                    "manager.state.LockManager$Holder",
+                    "manager.state.LockManager$Role",
+                    "manager.state.ReconcileStatus",
+                    "manager.state.file.FileClusterState$Conditions",
+                    "manager.state.file.FileClusterState$Indexes",
+                    "manager.state.file.StateDirectory$Identity",
+                    "restore.RestoreCheckpoint",
+                    "restore.RestoreRates",
+                    "restore.drill.LatestDrill");
+
+    @Test
+    void storedNamesAreUnchanged() throws Exception {
+        var file = Repository.current().root().resolve("src/test/resources/stored-formats.txt");
+        var names = new TreeSet<String>();
+        for (var type : STORED_TYPES) {
+            var root = Class.forName("dev.quorate." + type);
+            describe(root, root.getSimpleName(), List.of(), names);
+        }
+        if ("apply".equals(System.getProperty("format"))) {
+            Files.write(file, names);
+        }
+
+        assertThat(names).containsExactlyElementsOf(Files.readAllLines(file));
+    }
+
+    /// Adds one line for each value in the JSON form of a type, such as `ClusterRecord.state =
+    /// "ACTIVE"`.
+    private static void describe(Type type, String path, List<Type> enclosing, Set<String> names) {
+        if (type instanceof ParameterizedType container) {
+            var arguments = container.getActualTypeArguments();
+            describe(arguments[arguments.length - 1], path, enclosing, names);
+        } else if (!(type instanceof Class<?> plain)
+                || enclosing.contains(type)
+                || !plain.getName().startsWith("dev.quorate.")
+                || plain.getSimpleName().equals("MemberId")) {
+            names.add(path);
+        } else if (plain.isEnum()) {
+            Arrays.stream(plain.getEnumConstants())
+                    .forEach(value ->
+                            names.add(
+                                    path + " = " + JsonFormat.mapper().writeValueAsString(value)));
+        } else if (plain.isSealed()) {
+            for (var subtype : plain.getPermittedSubclasses()) {
+                var kind = subtype.getAnnotation(JsonTypeName.class);
+                assertThat(kind).as("@JsonTypeName of %s", subtype).isNotNull();
+                describe(subtype, path + "[" + kind.value() + "]", enclosing, names);
+            }
+        } else {
+            var components = plain.getRecordComponents();
+            if (components.length == 0) {
+                names.add(path);
+            }
+            for (var component : components) {
+                var name =
+                        Optional.ofNullable(
+                                        component.getAccessor().getAnnotation(JsonProperty.class))
+                                .map(JsonProperty::value)
+                                .orElse(component.getName());
+                describe(component.getGenericType(), path + "." + name, List.of(type), names);
+            }
+        }
+    }
+}
