@@ -16,9 +16,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
 
-/// What the `age` command line tool seals, our reader opens.
+/// Checks that Quorate decrypts files that the `age` command line tool encrypted.
 class AgeToolIT {
-    /// A recipient of another kind beside ours, of whom our reader knows nothing.
+    /// An additional recipient of a type that Quorate does not support.
     private static final String SSH =
             "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAINgysJPf2KssQVpn2jOjj0RI++oyLqk7roP6qkEaKbIb";
 
@@ -33,7 +33,7 @@ class AgeToolIT {
         shell.run(
                 """
                 cd '%s'
-                for name in anne ben stranger; do age-keygen -o $name; done
+                for name in anne ben foreign; do age-keygen -o $name; done
                 (age-keygen -y anne; age-keygen -y ben; echo '%s') > recipients
                 """
                         .formatted(root, SSH));
@@ -41,24 +41,24 @@ class AgeToolIT {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, CHUNK_BYTES, 5 * CHUNK_BYTES + 7})
-    void eachRecipientOpensWhatAgeSealed(int size) throws Exception {
+    void everyRecipientDecryptsFileFromAgeTool(int size) throws Exception {
         var plain = new byte[size];
         new Random(size).nextBytes(plain);
         Files.write(root.resolve("plain"), plain);
 
-        shell.run("cd '%s'; age -R recipients -o sealed plain".formatted(root));
+        shell.run("cd '%s'; age -R recipients -o encrypted plain".formatted(root));
 
-        assertThat(opened("anne")).isEqualTo(plain);
-        assertThat(opened("ben")).isEqualTo(plain);
+        assertThat(decrypt("anne")).isEqualTo(plain);
+        assertThat(decrypt("ben")).isEqualTo(plain);
         assertThatExceptionOfType(DecryptionException.class)
-                .isThrownBy(() -> opened("stranger"))
+                .isThrownBy(() -> decrypt("foreign"))
                 .returns(DecryptionException.Reason.WRONG_IDENTITY, DecryptionException::reason);
     }
 
-    private byte[] opened(String identity) throws IOException {
-        try (var sealed = Files.newInputStream(root.resolve("sealed"));
-                var opened = AgeIdentities.read(root.resolve(identity)).decrypt(sealed)) {
-            return opened.readAllBytes();
+    private byte[] decrypt(String identity) throws IOException {
+        try (var encrypted = Files.newInputStream(root.resolve("encrypted"));
+                var plain = AgeIdentities.read(root.resolve(identity)).decrypt(encrypted)) {
+            return plain.readAllBytes();
         }
     }
 }

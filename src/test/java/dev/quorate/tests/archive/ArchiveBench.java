@@ -46,11 +46,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// A cluster of real etcd, a store, and archivers between them.
+/// A test fixture with a real etcd cluster, a backup store and the archivers between them.
 final class ArchiveBench implements AutoCloseable {
     static final Duration DEADLINE = Duration.ofSeconds(90);
 
-    /// Everything happens sooner than a person would want it.
+    /// Shorter intervals than in production, to keep the tests fast.
     static final ArchiveSettings SETTINGS =
             ArchiveSettings.DEFAULT
                     .withFlush(Duration.ofMillis(200), 64 << 10)
@@ -110,7 +110,7 @@ final class ArchiveBench implements AutoCloseable {
         return start(root, version, members, store, AgeRecipients.NONE, AgeIdentities.NONE, flags);
     }
 
-    /// One whose backups are encrypted; what is compared is opened with the identities.
+    /// Starts a fixture with encrypted backups. Assertions decrypt them with `identities`.
     static ArchiveBench sealed(
             Path root,
             String version,
@@ -153,7 +153,7 @@ final class ArchiveBench implements AutoCloseable {
                 identities);
     }
 
-    /// An archiver on a thread of its own.
+    /// An archiver that runs in its own thread.
     static final class Running implements AutoCloseable {
         final Archiver archiver;
         private final Thread thread;
@@ -168,8 +168,8 @@ final class ArchiveBench implements AutoCloseable {
                                     archiver.run();
                                 } catch (InterruptedException interrupted) {
                                     Thread.currentThread().interrupt();
-                                } catch (Throwable wrong) {
-                                    failure = wrong;
+                                } catch (Throwable thrown) {
+                                    failure = thrown;
                                 }
                             });
         }
@@ -182,7 +182,7 @@ final class ArchiveBench implements AutoCloseable {
             await("revision %d archived".formatted(revision))
                     .atMost(DEADLINE)
                     .pollInterval(Duration.ofMillis(50))
-                    .failFast("the archiver has ended", () -> failure != null)
+                    .failFast("the archiver failed", () -> failure != null)
                     .until(() -> status().archivedRevision() >= revision);
         }
 
@@ -197,7 +197,7 @@ final class ArchiveBench implements AutoCloseable {
             return failure;
         }
 
-        /// Without a chance to finish anything.
+        /// Interrupts the archiver without letting it flush.
         void interrupt() throws InterruptedException {
             thread.interrupt();
             thread.join();
@@ -240,7 +240,7 @@ final class ArchiveBench implements AutoCloseable {
                 .toList();
     }
 
-    /// The revision of the cluster now, through whichever member answers.
+    /// Returns the cluster's current revision from any member that responds.
     long revision() {
         return await("a linearizable read")
                 .atMost(DEADLINE)
@@ -252,14 +252,14 @@ final class ArchiveBench implements AutoCloseable {
         for (var endpoint : endpoints()) {
             try {
                 return changes.revision(endpoint, CALL).revision();
-            } catch (EtcdException unanswered) {
-                System.err.println(unanswered.getMessage());
+            } catch (EtcdException unreachable) {
+                System.err.println(unreachable.getMessage());
             }
         }
         return 0;
     }
 
-    /// The leader, once there is one.
+    /// Waits for a leader and returns it.
     EtcdProcess leader() {
         return await("a leader")
                 .atMost(DEADLINE)
@@ -268,20 +268,19 @@ final class ArchiveBench implements AutoCloseable {
                 .until(cluster::leader, found -> true);
     }
 
-    LogCatalog catalogue() throws IOException {
+    LogCatalog catalog() throws IOException {
         return log.catalog();
     }
 
     RecoveryWindow window() throws IOException {
-        return RecoveryWindow.of(backups.catalog(), catalogue(), key.verifyingKey());
+        return RecoveryWindow.of(backups.catalog(), catalog(), key.verifyingKey());
     }
 
-    /// Every change after a revision as it is archived, by revision. They follow each other without
-    /// a hole, or the test has failed.
+    /// Returns the archived changes after a revision, by revision. Fails if a revision is missing.
     TreeMap<Long, List<Archived>> archived(LineageId of, long after) throws IOException {
         var byRevision = new TreeMap<Long, List<Archived>>();
         var scratch = ScratchDirectory.at(Files.createDirectories(root.resolve("scratch")));
-        try (var cursor = log.read(catalogue(), of, after, scratch)) {
+        try (var cursor = log.read(catalog(), of, after, scratch)) {
             var expected = after + 1;
             while (cursor.nextRevision()) {
                 assertThat(cursor.revision()).isEqualTo(expected++);
@@ -300,8 +299,8 @@ final class ArchiveBench implements AutoCloseable {
 
     record Archived(boolean deletion, KeyValue keyValue) {}
 
-    /// That every acknowledged write is archived at its revision, and that the archive has come to
-    /// the cluster's.
+    /// Asserts that every acknowledged write is archived at its revision and that the archive has
+    /// reached the cluster's revision.
     void expectAll(Map<Long, String> acknowledged) throws IOException {
         var archived = new TreeMap<Long, String>();
         archived(lineage, 1)
@@ -315,9 +314,9 @@ final class ArchiveBench implements AutoCloseable {
         assertThat(missing).isEmpty();
     }
 
-    /// Applies all archived changes to an empty store and compares with what the cluster has, in
-    /// etcd's own words: keys, values, revisions, versions and leases. The archive has to begin
-    /// with the cluster.
+    /// Replays the archive into an empty keyspace and compares keys, values, revisions, versions
+    /// and leases with the output of etcdctl. The archive must start at the cluster's first
+    /// revision.
     void expectReplayIsTheCluster(LineageId of) throws Exception {
         var revision = revision();
         var state = new TreeMap<String, KeyValue>();

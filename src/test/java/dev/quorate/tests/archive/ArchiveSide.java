@@ -18,7 +18,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 
-/// What archivers work with, in the test's process or in another.
+/// The dependencies of an archiver, in the test process or in a child process.
 record ArchiveSide(
         Path root,
         SigningKey key,
@@ -38,12 +38,12 @@ record ArchiveSide(
         return ChangeLog.open(store, CLUSTER, key.verifyingKey());
     }
 
-    /// The newest lineage of the cluster, as the store knows it.
+    /// Returns the cluster's newest lineage according to the store.
     LineageId current() throws IOException {
         return backups().lineages(key.verifyingKey()).current(lineage);
     }
 
-    /// One that works as soon as it is run.
+    /// Creates an archiver that is ready to run.
     Archiver archiver(String spool, ArchiveSettings settings) {
         return new Archiver(
                 new ArchiverSetup(
@@ -64,17 +64,17 @@ record ArchiveSide(
                         InstantSource.system()));
     }
 
-    /// The same with another way to the members.
+    /// Returns a copy that reaches the members through another client.
     ArchiveSide through(WatchClient other, WatchSources members) {
         return new ArchiveSide(root, key, store, etcd, other, lineage, members, recipients);
     }
 
-    /// The same, encrypted for others.
+    /// Returns a copy that encrypts for other recipients.
     ArchiveSide sealedFor(AgeRecipients others) {
         return new ArchiveSide(root, key, store, etcd, changes, lineage, sources, others);
     }
 
-    /// The same with another store.
+    /// Returns a copy that writes to another store.
     ArchiveSide into(BackupStore other) {
         return new ArchiveSide(root, key, other, etcd, changes, lineage, sources, recipients);
     }

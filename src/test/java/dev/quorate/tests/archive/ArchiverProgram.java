@@ -18,28 +18,28 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/// An archiver in a process of its own, to be killed.
+/// Runs an archiver in a child process, so that a test can kill it.
 final class ArchiverProgram {
     private static final String AS_DAEMON = "as-daemon";
     static final String FLUSH_SECONDS = "flush-seconds";
     private static final String CALLS = "calls";
 
-    /// What a process ends with that was killed with SIGKILL.
+    /// The exit code of a process that was killed with SIGKILL.
     static final int KILLED = 137;
 
     private ArchiverProgram() {}
 
-    /// Starts it on a bench's cluster and store. Its output goes to a file in the bench's root.
+    /// Starts an archiver on the fixture's cluster and store. Output goes to `archiver.log`.
     static Process start(ArchiveBench bench) throws IOException {
         return start(bench, List.of("-XX:TieredStopAtLevel=1"));
     }
 
-    /// The same, and it ends like one that is killed instead of one of its calls to the store.
+    /// Starts an archiver that halts, as if killed, after the given number of store calls.
     static Process startToDieAfter(int calls, ArchiveBench bench) throws IOException {
         return start(bench, List.of("-XX:TieredStopAtLevel=1", "-D%s=%d".formatted(CALLS, calls)));
     }
 
-    /// The same with a daemon's settings and compilers, and more options of the JVM.
+    /// Starts an archiver with the daemon's settings and JIT compilers, plus extra JVM options.
     static Process startAsDaemon(ArchiveBench bench, List<String> more) throws IOException {
         var options = new ArrayList<String>();
         options.addAll(List.of("-XX:+UseSerialGC", "-Xmx256m", "-D" + AS_DAEMON + "=true"));

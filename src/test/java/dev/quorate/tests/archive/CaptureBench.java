@@ -12,14 +12,14 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.ToDoubleFunction;
 
-/// What it costs to archive every change of a busy member: `CaptureBench DIRECTORY VERSION EVENTS
-/// [PEER]`, where PEER is what a single put costs etcdbrctl, in microseconds of processor time. The
-/// archiver is a process of its own with the daemon's settings. Single puts show what it does to
-/// their latency; transactions of a hundred show how many events it takes in beside the writers,
-/// and a backlog of as many how fast it is without them.
+/// Measures the cost of archiving a busy member: `CaptureBench DIRECTORY VERSION EVENTS [PEER]`.
+/// PEER is etcdbrctl's CPU time per put, in microseconds.
+///
+/// The archiver runs in a child process with the daemon's settings. Single puts show its effect on
+/// latency, transactions its throughput under load, and a backlog its throughput without writers.
 final class CaptureBench {
     private static final int ROUNDS = 3;
-    private static final Duration CAUGHT_UP_MAX = Duration.ofMinutes(5);
+    private static final Duration CATCH_UP_TIMEOUT = Duration.ofMinutes(5);
     private static final Duration POLL = Duration.ofMillis(50);
     private static final double SECOND_NANOS = 1e9;
     private static final double MICROSECOND_NANOS = 1e3;
@@ -27,9 +27,9 @@ final class CaptureBench {
     private static final String SINGLE = "single puts, archived";
     private static final String TRANSACTIONS =
             "transactions of %d, archived".formatted(PodWrites.OPERATIONS);
-    private static final String CATCHING_UP = "catching up with as many";
+    private static final String CATCHING_UP = "catching up on a backlog";
 
-    /// A daemon's, with a shorter wait before the last segment, which is no work.
+    /// Shortens the flush interval, because the wait for the last segment is idle time.
     private static final List<String> SETTINGS =
             List.of("-D%s=1".formatted(ArchiverProgram.FLUSH_SECONDS));
 
@@ -54,9 +54,10 @@ final class CaptureBench {
             if (arguments.length > 3) {
                 System.out.printf(
                         Locale.ROOT,
-                        "a single put costs etcdbrctl %s us: ours is %.2f of that%n",
+                        "etcdbrctl uses %s us per put; ratio %.2f%n",
                         arguments[3],
-                        capture.median(SINGLE, Row::each) / Double.parseDouble(arguments[3]));
+                        capture.median(SINGLE, Row::microsPerEvent)
+                                / Double.parseDouble(arguments[3]));
             }
         }
     }
@@ -77,8 +78,8 @@ final class CaptureBench {
         }
         var archiver = ArchiverProgram.startAsDaemon(bench, SETTINGS);
         try {
-            awaitBegun(archiver);
-            archived(archiver, "single puts, archived, the first", () -> writes.put(puts));
+            awaitFirstSegment(archiver);
+            archived(archiver, "single puts, archived, warm-up", () -> writes.put(puts));
             for (int round = 0; round < ROUNDS; round++) {
                 archived(archiver, SINGLE, () -> writes.put(puts));
             }
@@ -89,22 +90,22 @@ final class CaptureBench {
                         () -> writes.transactions(events / PodWrites.OPERATIONS));
             }
         } finally {
-            end(archiver);
+            stop(archiver);
         }
         for (int round = 0; round < ROUNDS; round++) {
             catchUp(events);
         }
         System.out.printf(
                 Locale.ROOT,
-                "goals: 20,000 events/s, 20 us of processor time an event; medians %.0f events/s"
-                        + " caught up with, %.1f us live in transactions, %.1f us in single puts%n",
+                "goals: 20,000 events/s, 20 us of CPU time per event; medians: %.0f events/s"
+                        + " catching up, %.1f us in transactions, %.1f us in single puts%n",
                 median(CATCHING_UP, Row::rate),
-                median(TRANSACTIONS, Row::each),
-                median(SINGLE, Row::each));
+                median(TRANSACTIONS, Row::microsPerEvent),
+                median(SINGLE, Row::microsPerEvent));
     }
 
-    /// What was written while nobody archived, taken in by a new archiver: its start and the last
-    /// flush are in the time, the writers are not.
+    /// Measures a new archiver on a backlog. The time includes its startup and last flush, but not
+    /// the writes.
     private void catchUp(int events) throws Exception {
         var result = writes.transactions(events / PodWrites.OPERATIONS);
         var began = System.nanoTime();
@@ -115,26 +116,25 @@ final class CaptureBench {
             row(
                     CATCHING_UP,
                     new PodWrites.Result(result.events(), seconds, result.latencies()),
-                    each(processor(archiver), result.events()));
+                    microsPerEvent(cpuTime(archiver), result.events()));
         } finally {
-            end(archiver);
+            stop(archiver);
         }
     }
 
-    private static double each(Duration processor, int events) {
-        return processor.toNanos() / MICROSECOND_NANOS / events;
+    private static double microsPerEvent(Duration cpuTime, int events) {
+        return cpuTime.toNanos() / MICROSECOND_NANOS / events;
     }
 
-    private static void end(Process archiver) throws InterruptedException {
+    private static void stop(Process archiver) throws InterruptedException {
         archiver.destroy();
         archiver.waitFor();
     }
 
-    /// With an archiver beside it, until the store has everything; the last flush, for which the
-    /// archiver waits, is in the time.
+    /// Runs a load and measures the time until it is archived, including the last flush.
     private void archived(Process archiver, String label, Callable<PodWrites.Result> load)
             throws Exception {
-        var before = processor(archiver);
+        var before = cpuTime(archiver);
         var began = System.nanoTime();
         var result = load.call();
         awaitArchived(archiver, bench.revision());
@@ -142,11 +142,11 @@ final class CaptureBench {
         row(
                 label,
                 new PodWrites.Result(result.events(), all, result.latencies()),
-                each(processor(archiver).minus(before), result.events()));
+                microsPerEvent(cpuTime(archiver).minus(before), result.events()));
     }
 
-    /// @param each microseconds of the archiver's processor time for one event
-    private record Row(String label, double rate, double each) {}
+    /// @param each the archiver's CPU time per event, in microseconds
+    private record Row(String label, double rate, double microsPerEvent) {}
 
     private double median(String label, ToDoubleFunction<Row> value) {
         var sorted =
@@ -158,8 +158,8 @@ final class CaptureBench {
         return sorted[sorted.length / 2];
     }
 
-    private void row(String label, PodWrites.Result result, double each) {
-        rows.add(new Row(label, result.events() / result.seconds(), each));
+    private void row(String label, PodWrites.Result result, double microsPerEvent) {
+        rows.add(new Row(label, result.events() / result.seconds(), microsPerEvent));
         System.out.printf(
                 Locale.ROOT,
                 "%-40s %10.0f %10.2f %10.2f %10s%n",
@@ -167,37 +167,37 @@ final class CaptureBench {
                 result.events() / result.seconds(),
                 result.milliseconds(0.5),
                 result.milliseconds(0.99),
-                Double.isNaN(each) ? "-" : "%.1f".formatted(each));
+                Double.isNaN(microsPerEvent) ? "-" : "%.1f".formatted(microsPerEvent));
     }
 
-    private static Duration processor(Process process) {
+    private static Duration cpuTime(Process process) {
         return process.info().totalCpuDuration().orElseThrow();
     }
 
-    /// The first snapshot may hold all there is, and the log then begins with what comes later.
-    private void awaitBegun(Process archiver) throws Exception {
-        var end = System.nanoTime() + CAUGHT_UP_MAX.toNanos();
+    /// Writes until a segment exists, because the first snapshot may contain all earlier revisions.
+    private void awaitFirstSegment(Process archiver) throws Exception {
+        var deadline = System.nanoTime() + CATCH_UP_TIMEOUT.toNanos();
         while (newest() == 0) {
-            requireInTime(archiver, end, bench.revision());
+            requireInTime(archiver, deadline, bench.revision());
             writes.put(1);
             LockSupport.parkNanos(POLL.toNanos());
         }
         awaitArchived(archiver, bench.revision());
     }
 
-    private void requireInTime(Process archiver, long end, long revision) throws IOException {
-        if (!archiver.isAlive() || System.nanoTime() > end) {
+    private void requireInTime(Process archiver, long deadline, long revision) throws IOException {
+        if (!archiver.isAlive() || System.nanoTime() > deadline) {
             throw new IllegalStateException(
                     "archived up to %d of %d, see %s"
                             .formatted(newest(), revision, bench.root.resolve("archiver.log")));
         }
     }
 
-    /// The names of segments tell how far the store is; to look at them costs the archiver nothing.
+    /// Polls the segment file names, which adds no load to the archiver.
     private void awaitArchived(Process archiver, long revision) throws IOException {
-        var end = System.nanoTime() + CAUGHT_UP_MAX.toNanos();
+        var deadline = System.nanoTime() + CATCH_UP_TIMEOUT.toNanos();
         while (newest() < revision) {
-            requireInTime(archiver, end, revision);
+            requireInTime(archiver, deadline, revision);
             LockSupport.parkNanos(POLL.toNanos());
         }
     }

@@ -29,25 +29,25 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// Whatever happens to members, to connections and to the archiver: every acknowledged write is in
-/// the archive, at its revision, and no revision is missing.
+/// Checks that every acknowledged write is archived at its revision, without gaps, when members,
+/// connections or the archiver fail.
 class ContinuityIT {
     private static final String VERSION = "3.6.16";
     private static final int CUTS = 40;
     private static final int MEBIBYTE = 1 << 20;
-    private static final Duration CALL = Duration.ofSeconds(10);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
     @TempDir private Path root;
 
     @Test
-    void everyKindOfChangeIsArchivedAsEtcdMadeIt() throws Exception {
+    void archivesEveryKindOfChange() throws Exception {
         everyKindOfChange(VERSION);
     }
 
     @Tag("full")
     @ParameterizedTest
     @ValueSource(strings = {"3.4.23", "3.5.35", "3.7.3"})
-    void everyKindOfChangeIsArchivedAlikeOnOtherVersions(String version) throws Exception {
+    void archivesEveryKindOfChangeOnOtherVersions(String version) throws Exception {
         everyKindOfChange(version);
     }
 
@@ -89,9 +89,9 @@ class ContinuityIT {
 
     private static void expectLease(ArchiveBench bench, long lease, long seconds) throws Exception {
         var scratch = ScratchDirectory.at(bench.root.resolve("scratch"));
-        try (var cursor = bench.log.read(bench.catalogue(), bench.lineage, 1, scratch)) {
+        try (var cursor = bench.log.read(bench.catalog(), bench.lineage, 1, scratch)) {
             while (cursor.nextRevision()) {
-                // The leases stand behind the changes.
+                // Leases are stored after the changes.
             }
             assertThat(cursor.leases())
                     .anyMatch(grant ->
@@ -100,7 +100,7 @@ class ContinuityIT {
     }
 
     @Test
-    void goesOnThroughAChangeOfLeaderAndRestartsOfMembers() throws Exception {
+    void continuesThroughLeaderChangesAndMemberRestarts() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 3);
                 var archiver = bench.archiver();
                 var load = Load.later(bench)) {
@@ -128,17 +128,16 @@ class ContinuityIT {
         }
     }
 
-    /// First one that the archiver does not follow, then the one that it follows; the store is away
-    /// meanwhile.
+    /// Replaces an unwatched member and then the watched member while the store is unavailable.
     @Test
     @Tag("full")
-    void goesOnWhenMembersAreReplaced() throws Exception {
+    void continuesWhenMembersAreReplaced() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 3);
                 var load = Load.later(bench)) {
-            var overheard = new Overheard(bench.changes);
+            var recorder = new Overheard(bench.changes);
             var archiver =
                     bench.archiver(
-                            bench.side().through(overheard, bench::endpoints),
+                            bench.side().through(recorder, bench::endpoints),
                             "spool",
                             ArchiveBench.SETTINGS);
             archiver.awaitState(State.STREAMING);
@@ -147,7 +146,7 @@ class ContinuityIT {
             var store = root.resolve("store");
             var away = Files.move(store, root.resolve("away"));
             replace(bench, bench.cluster.member(3));
-            var followed = overheard.followed();
+            var followed = recorder.followed();
             replace(
                     bench,
                     bench.cluster.members().stream()
@@ -155,14 +154,14 @@ class ContinuityIT {
                             .findFirst()
                             .orElseThrow());
             awaitWrites(load);
-            await("more than one segment to wait for the store")
+            await("more than one spooled segment")
                     .atMost(ArchiveBench.DEADLINE)
                     .until(() -> archiver.status().spooledSegments() > 1);
             Files.move(away, store);
             load.stop();
             archiver.awaitArchived(bench.revision());
 
-            assertThat(overheard.followed()).isNotEqualTo(followed);
+            assertThat(recorder.followed()).isNotEqualTo(followed);
             bench.expectAll(load.acknowledged());
             bench.expectReplayIsTheCluster(bench.lineage);
             assertThat(archiver.status().gaps()).isEmpty();
@@ -170,50 +169,50 @@ class ContinuityIT {
         }
     }
 
-    /// By another with an empty disk and an id of its own.
+    /// Replaces a member with one that has a new ID and an empty data directory.
     private static void replace(ArchiveBench bench, EtcdProcess old) throws Exception {
-        var asked =
+        var endpoint =
                 bench.cluster.members().stream()
                         .filter(member -> !member.equals(old))
                         .findFirst()
                         .orElseThrow()
                         .endpoint();
         var id =
-                bench.etcd.members(asked, true, CALL).members().stream()
+                bench.etcd.members(endpoint, true, CALL_TIMEOUT).members().stream()
                         .filter(member -> member.name().equals(old.name()))
                         .findFirst()
                         .orElseThrow()
                         .id();
-        change(bench, asked, new MembershipChange.Remove(id));
+        change(bench, endpoint, new MembershipChange.Remove(id));
         bench.cluster.forget(old);
         var next = bench.cluster.prepare(old.name() + "-next");
-        var added = change(bench, asked, new MembershipChange.AddLearner(next.peerUrl()));
+        var added = change(bench, endpoint, new MembershipChange.AddLearner(next.peerUrl()));
         bench.cluster.join(next);
-        change(bench, asked, new MembershipChange.Promote(added));
+        change(bench, endpoint, new MembershipChange.Promote(added));
         bench.cluster.awaitReady();
     }
 
-    /// etcd refuses until its members have been connected for some seconds, and a learner until it
-    /// has caught up.
-    private static MemberId change(ArchiveBench bench, Endpoint asked, MembershipChange change) {
+    /// Retries, because etcd rejects a change until the members have been connected for a few
+    /// seconds, and a promotion until the learner has caught up.
+    private static MemberId change(ArchiveBench bench, Endpoint endpoint, MembershipChange change) {
         var outcome =
                 await(change.toString())
                         .atMost(ArchiveBench.DEADLINE)
                         .until(
-                                () -> bench.etcd.change(asked, change, CALL),
+                                () -> bench.etcd.change(endpoint, change, CALL_TIMEOUT),
                                 ChangeOutcome.Done.class::isInstance);
         return ((ChangeOutcome.Done) outcome).member();
     }
 
     private static void awaitWrites(Load load) {
         var before = load.lastRevision();
-        await("writes to go on")
+        await("more writes")
                 .atMost(ArchiveBench.DEADLINE)
                 .until(() -> load.lastRevision() > before + 20);
     }
 
     @Test
-    void twoArchiversOfOneRangeDoNotHarmEachOther() throws Exception {
+    void toleratesTwoArchiversWritingTheSameRange() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 1);
                 var one = bench.archiver()) {
             one.awaitState(State.STREAMING);
@@ -234,14 +233,14 @@ class ContinuityIT {
             bench.expectReplayIsTheCluster(bench.lineage);
             assertThat(bench.window().missing()).isEmpty();
             assertThat(bench.window().ranges()).hasSize(1);
-            assertThat(bench.catalogue().unusable()).isEmpty();
+            assertThat(bench.catalog().unusable()).isEmpty();
         }
     }
 
-    /// etcd sends no more than 2 MiB at once, so what an archiver has to catch up with comes in
-    /// fragments, and a revision may go on in the next.
+    /// etcd sends at most 2 MiB per message. A backlog therefore arrives in fragments, and a
+    /// revision can span two of them.
     @Test
-    void putsARevisionTogetherThatEtcdSplits() throws Exception {
+    void reassemblesRevisionSplitAcrossFragments() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 1)) {
             try (var archiver = bench.archiver()) {
                 archiver.awaitState(State.STREAMING);
@@ -250,15 +249,15 @@ class ContinuityIT {
                 putLarge(bench, "large/" + i, MEBIBYTE);
             }
             putManyInOneRevision(bench);
-            var overheard = new Overheard(bench.changes);
+            var recorder = new Overheard(bench.changes);
             var archiver =
                     bench.archiver(
-                            bench.side().through(overheard, bench::endpoints),
+                            bench.side().through(recorder, bench::endpoints),
                             "spool",
                             ArchiveBench.SETTINGS);
             archiver.awaitArchived(bench.revision());
 
-            assertThat(overheard.splitRevisions()).isPositive();
+            assertThat(recorder.splitRevisions()).isPositive();
             bench.expectReplayIsTheCluster(bench.lineage);
             assertThat(bench.window().missing()).isEmpty();
             assertThat(bench.backups.catalog().backups()).hasSize(1);
@@ -272,7 +271,7 @@ class ContinuityIT {
         }
     }
 
-    /// 1.25 MiB in 64 keys.
+    /// Puts 1.25 MiB in 64 keys.
     private static void putManyInOneRevision(ArchiveBench bench) throws Exception {
         var puts =
                 IntStream.range(0, 64)
@@ -282,18 +281,19 @@ class ContinuityIT {
         bench.cluster.etcdctlWithInput(bench.cluster.member(1), "\n" + puts + "\n\n", "txn");
     }
 
-    /// The connection ends after ever more bytes: within the handshake, between the confirmation of
-    /// the watch and its first message, within a message; at last between two fragments.
+    /// Cuts the connection after an increasing number of bytes: during the handshake, between the
+    /// watch confirmation and the first message, inside a message, and finally between two
+    /// fragments.
     @Test
     @Tag("full")
-    void goesOnWhereverItsConnectionIsCut() throws Exception {
+    void resumesAfterConnectionIsCutAtAnyPoint() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 1);
                 var relay = CuttingRelay.to(bench.cluster.member(1).endpoint());
                 var load = Load.later(bench)) {
-            var overheard = new Overheard(bench.changes);
+            var recorder = new Overheard(bench.changes);
             var archiver =
                     bench.archiver(
-                            bench.side().through(overheard, () -> List.of(relay.endpoint())),
+                            bench.side().through(recorder, () -> List.of(relay.endpoint())),
                             "spool",
                             ArchiveBench.SETTINGS);
             archiver.awaitState(State.STREAMING);
@@ -305,7 +305,7 @@ class ContinuityIT {
             relay.cutNoMore();
             load.stop();
             archiver.awaitArchived(bench.revision());
-            // 3 MiB that wait for it: the first fragment has 2, the other the rest.
+            // A backlog of 3 MiB: the first fragment has 2 MiB and the second has the rest.
             relay.cutAfter(0);
             putLarge(bench, "large", MEBIBYTE);
             putLarge(bench, "smaller", MEBIBYTE / 4 * 3);
@@ -313,7 +313,7 @@ class ContinuityIT {
             relay.cutAfter(MEBIBYTE / 2 * 5);
             await("a cut between two fragments")
                     .atMost(ArchiveBench.DEADLINE)
-                    .until(() -> overheard.cutsBetweenFragments() > 0);
+                    .until(() -> recorder.cutsBetweenFragments() > 0);
             relay.cutNoMore();
             archiver.awaitArchived(bench.revision());
 
@@ -324,7 +324,7 @@ class ContinuityIT {
     }
 
     @Test
-    void anArchiverThatIsStoppedSealsAndPublishesWhatItHas() throws Exception {
+    void uploadsPendingChangesWhenStopped() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 1)) {
             var never = ArchiveBench.SETTINGS.withFlush(Duration.ofHours(1), 1 << 30);
             var archiver = bench.archiver("spool", never);
@@ -332,7 +332,7 @@ class ContinuityIT {
             try (var load = Load.on(bench, bench.endpoints())) {
                 awaitWrites(load);
                 load.stop();
-                await("all to be received")
+                await("all revisions to be received")
                         .until(() -> archiver.status().receivedRevision() == bench.revision());
                 archiver.close();
 
@@ -340,12 +340,12 @@ class ContinuityIT {
             }
             assertThat(archiver.status().spooledSegments()).isZero();
             assertThat(archiver.status().state()).isEqualTo(State.STOPPED);
-            assertThat(bench.catalogue().segments()).hasSize(1);
+            assertThat(bench.catalog().segments()).hasSize(1);
         }
     }
 
     @Test
-    void archivesNothingOfAnotherCluster() throws Exception {
+    void refusesToArchiveAnotherCluster() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 1);
                 var other =
                         EtcdProcesses.start(
@@ -363,7 +363,7 @@ class ContinuityIT {
                             "spool",
                             ArchiveBench.SETTINGS);
 
-            await("its end")
+            await("the archiver to stop")
                     .atMost(ArchiveBench.DEADLINE)
                     .until(() -> archiver.status().state() == State.STOPPED);
             assertThat(archiver.failure()).hasMessageContaining("the members report cluster ID");

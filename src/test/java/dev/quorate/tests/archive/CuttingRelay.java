@@ -12,8 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
-/// Passes connections on to a member and ends each after a number of bytes that the member has
-/// answered.
+/// A TCP proxy for a member that closes each connection after a number of response bytes.
 final class CuttingRelay implements AutoCloseable {
     private static final int BUFFER_BYTES = 16 * 1024;
 
@@ -21,7 +20,7 @@ final class CuttingRelay implements AutoCloseable {
     private final Endpoint member;
     private final Set<Socket> open = ConcurrentHashMap.newKeySet();
     private final AtomicInteger cuts = new AtomicInteger();
-    private final AtomicLong answered = new AtomicLong();
+    private final AtomicLong lastOffset = new AtomicLong();
     private volatile LongSupplier limits = () -> Long.MAX_VALUE;
 
     private CuttingRelay(ServerSocket listener, Endpoint member) {
@@ -40,14 +39,14 @@ final class CuttingRelay implements AutoCloseable {
         return new Endpoint("127.0.0.1", listener.getLocalPort());
     }
 
-    /// Connections are cut after so many bytes, the next after as many more, and so on up to a
-    /// limit, at which it begins anew. Those that stand are cut now.
+    /// Closes the open connections, and cuts each new one `bytes` later than the previous one. The
+    /// offset wraps around at `limit`.
     void cutAfterEverMore(long bytes, long limit) throws IOException {
-        limits = () -> answered.addAndGet(bytes) % limit;
+        limits = () -> lastOffset.addAndGet(bytes) % limit;
         closeAll();
     }
 
-    /// Every connection is cut after so many bytes, those that stand now.
+    /// Closes the open connections, and cuts each new one after `bytes`.
     void cutAfter(long bytes) throws IOException {
         limits = () -> bytes;
         closeAll();
@@ -69,15 +68,15 @@ final class CuttingRelay implements AutoCloseable {
                 var upstream = new Socket(member.address(), member.port());
                 open.add(upstream);
                 long limit = limits.getAsLong();
-                Thread.startVirtualThread(() -> pass(client, upstream, Long.MAX_VALUE));
-                Thread.startVirtualThread(() -> pass(upstream, client, limit));
+                Thread.startVirtualThread(() -> forward(client, upstream, Long.MAX_VALUE));
+                Thread.startVirtualThread(() -> forward(upstream, client, limit));
             }
         } catch (IOException e) {
-            // It was closed.
+            // The listener was closed.
         }
     }
 
-    private void pass(Socket from, Socket to, long limit) {
+    private void forward(Socket from, Socket to, long limit) {
         var buffer = new byte[BUFFER_BYTES];
         long left = limit;
         try (from;
@@ -92,7 +91,7 @@ final class CuttingRelay implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            // One side is gone, and closing both tells the other.
+            // One side disconnected. Closing both sockets notifies the other.
         } finally {
             open.remove(from);
             open.remove(to);

@@ -8,14 +8,15 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/// Fills a cluster for a benchmark: `Filler MEBIBYTES VALUES` puts as much as makes its database so
-/// large, to the cluster that `ETCDCTL_ENDPOINTS` and its like name. VALUES are `words`, two thirds
-/// thirty words of Kubernetes and one third random digits, with pods of 256 bytes after them, as in
-/// the peers' figures; or `pods`, as Kubernetes describes them. No two are the same.
+/// Fills a cluster for a benchmark: `Filler MEBIBYTES VALUES` writes distinct values until the
+/// database has about that size. The `ETCDCTL_*` variables identify the cluster.
+///
+/// VALUES is `pods` for Kubernetes pod objects, or `words` for the data set of the published
+/// comparison: two thirds Kubernetes terms and one third random digits, followed by 256-byte pods.
 final class Filler {
     private static final int WORDS_BYTES = 4096;
 
-    /// What an object takes in the database.
+    /// The space that one object takes in the database file.
     private static final int WORDS_FILE_BYTES = 6300;
 
     private static final int POD_FILE_BYTES = 3200;
@@ -30,7 +31,7 @@ final class Filler {
                     """
                             .split("\\s+"));
 
-    /// A number in it stands for as many random digits.
+    /// A template in which `<N>` stands for N random digits.
     private static final String POD =
             """
             {"kind":"Pod","apiVersion":"v1","metadata":{"name":"service-<10>-<5>","generateName":"service-<10>-",\

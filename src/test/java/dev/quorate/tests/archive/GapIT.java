@@ -28,35 +28,35 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
-/// An archiver that is killed, kept away from its store, overtaken or cheated: it goes on, and what
-/// it cannot get has a name.
+/// Checks that the archiver recovers from kills, store outages, compactions and rollbacks, and that
+/// it records a gap for the revisions it cannot archive.
 class GapIT {
     private static final String VERSION = "3.6.16";
 
     private static final int HEAP_MEBIBYTES = 64;
 
-    /// A snapshot and some segments take fewer.
+    /// More store calls than a snapshot and a few segments need.
     private static final int CALLS = 30;
 
     @TempDir private Path root;
 
     private static void awaitWrites(Load load, int count) {
         var before = load.acknowledged().size();
-        await("writes to go on")
+        await("more writes")
                 .atMost(ArchiveBench.DEADLINE)
                 .until(() -> load.acknowledged().size() > before + count);
     }
 
-    private void takeStoreAway() throws IOException {
+    private void makeStoreUnavailable() throws IOException {
         Files.move(root.resolve("store"), root.resolve("away"));
     }
 
-    private void bringStoreBack() throws IOException {
+    private void makeStoreAvailable() throws IOException {
         Files.move(root.resolve("away"), root.resolve("store"));
     }
 
     @Test
-    void aKilledArchiverIsContinuedByTheNext() throws Exception {
+    void resumesAfterArchiverIsKilled() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 1);
                 var load = Load.later(bench)) {
             for (int kill = 0; kill < 2; kill++) {
@@ -87,10 +87,11 @@ class GapIT {
         }
     }
 
-    /// While it takes its first snapshot, between data and manifest, before and after each segment.
+    /// Covers kills during the first snapshot, between data and manifest, and before and after each
+    /// segment.
     @Test
     @Tag("full")
-    void anArchiverThatIsKilledAtAnyCallToItsStoreIsContinuedByTheNext() throws Exception {
+    void resumesAfterArchiverIsKilledAtAnyStoreCall() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 1);
                 var load = Load.later(bench)) {
             load.begin();
@@ -105,7 +106,7 @@ class GapIT {
                     process.destroyForcibly();
                 }
                 assertThat(bench.window().missing()).as("after %d calls", calls).isEmpty();
-                assertThat(bench.catalogue().unusable()).as("after %d calls", calls).isEmpty();
+                assertThat(bench.catalog().unusable()).as("after %d calls", calls).isEmpty();
             }
             try (var last = bench.archiver()) {
                 last.awaitArchived(bench.revision());
@@ -116,12 +117,12 @@ class GapIT {
 
             assertThat(bench.window().ranges()).hasSize(1);
             assertThat(bench.window().find(bench.lineage, bench.revision())).isPresent();
-            expectEveryRevisionFromItsFirstSnapshotOn(bench, load);
+            expectAllRevisionsSinceFirstSnapshot(bench, load);
         }
     }
 
-    /// What was written before there was any snapshot is in that, and not in the log.
-    private static void expectEveryRevisionFromItsFirstSnapshotOn(ArchiveBench bench, Load load)
+    /// Writes before the first snapshot are only in that snapshot, not in the archive.
+    private static void expectAllRevisionsSinceFirstSnapshot(ArchiveBench bench, Load load)
             throws Exception {
         var first =
                 bench.backups.catalog().backups().stream()
@@ -144,23 +145,23 @@ class GapIT {
     }
 
     @Test
-    void whatCannotBeStoredWaitsOnThisMachine() throws Exception {
+    void spoolsChangesWhileStoreIsUnavailable() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 1);
                 var load = Load.later(bench)) {
             var archiver = bench.archiver();
             archiver.awaitState(State.STREAMING);
             load.begin();
             archiver.awaitArchived(10);
-            takeStoreAway();
+            makeStoreUnavailable();
             awaitWrites(load, 100);
-            await("a spool")
+            await("more than three spooled segments")
                     .atMost(ArchiveBench.DEADLINE)
                     .until(() -> archiver.status().spooledSegments() > 3);
             assertThat(archiver.status().problem()).isPresent();
             assertThat(archiver.status().uploads().failures()).isPositive();
-            // Even one that is killed meanwhile leaves its spool to the next.
+            // The next archiver takes over the spool of a killed one.
             archiver.interrupt();
-            bringStoreBack();
+            makeStoreAvailable();
             var next = bench.archiver();
             load.stop();
             next.awaitArchived(bench.revision());
@@ -172,10 +173,10 @@ class GapIT {
         }
     }
 
-    /// Three times as much as its heap waits for it.
+    /// The backlog is three times the size of the heap.
     @Test
     @Tag("full")
-    void muchIsCaughtUpWithInLittleMemory() throws Exception {
+    void catchesUpOnBacklogLargerThanHeap() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 1)) {
             try (var first = bench.archiver()) {
                 first.awaitState(State.STREAMING);
@@ -194,27 +195,27 @@ class GapIT {
                     ArchiverProgram.startAsDaemon(
                             bench, List.of("-Xmx%dm".formatted(HEAP_MEBIBYTES)));
             try {
-                await("all of it")
+                await("the backlog to be archived")
                         .atMost(ArchiveBench.DEADLINE.multipliedBy(3))
                         .pollInterval(Duration.ofMillis(500))
-                        .failFast("the archiver has ended", () -> !process.isAlive())
+                        .failFast("the archiver exited", () -> !process.isAlive())
                         .until(() -> newest(bench) == bench.revision());
             } finally {
                 process.destroyForcibly();
                 assertThat(process.waitFor(20, TimeUnit.SECONDS)).isTrue();
             }
 
-            // From the log, and not because another snapshot was taken.
+            // The archiver caught up by watching, without taking another snapshot.
             assertThat(bench.backups.catalog().backups()).hasSize(1);
             assertThat(bench.window().ranges()).hasSize(1);
             assertThat(bench.window().find(bench.lineage, bench.revision())).isPresent();
         }
     }
 
-    /// A dozen attempts, ever longer apart, take minutes.
+    /// Twelve attempts with increasing backoff take several minutes.
     @Test
     @Tag("full")
-    void aServerOfObjectsThatIsAwayForMinutesGetsAllOfItLater() throws Exception {
+    void uploadsEverythingAfterLongS3Outage() throws Exception {
         try (var server = S3Server.shared();
                 var relay = Relay.to(new Endpoint("127.0.0.1", server.endpoint().getPort()))) {
             server.createBucket("archive");
@@ -236,7 +237,7 @@ class GapIT {
                 load.begin();
                 archiver.awaitArchived(10);
                 relay.cut();
-                await("a dozen attempts in vain")
+                await("twelve failed uploads")
                         .atMost(Duration.ofMinutes(10))
                         .pollInterval(Duration.ofSeconds(1))
                         .until(() -> archiver.status().uploads().failures() >= 12);
@@ -254,11 +255,11 @@ class GapIT {
     }
 
     @Test
-    void aFullSpoolPausesAndLosesNothing() throws Exception {
+    void pausesWithoutLossWhenSpoolIsFull() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 1);
                 var load = Load.later(bench)) {
             var archiver = withFullSpool(bench, load);
-            bringStoreBack();
+            makeStoreAvailable();
             load.stop();
             archiver.awaitArchived(bench.revision());
 
@@ -268,20 +269,20 @@ class GapIT {
         }
     }
 
-    /// Its store is away, and more is written than it may keep for that.
+    /// Starts an archiver, makes the store unavailable, and writes until the spool is full.
     private ArchiveBench.Running withFullSpool(ArchiveBench bench, Load load) throws Exception {
         var archiver = bench.archiver("spool", ArchiveBench.SETTINGS.withLimits(8 << 10, 100_000));
         archiver.awaitState(State.STREAMING);
         load.begin();
         archiver.awaitArchived(10);
-        takeStoreAway();
+        makeStoreUnavailable();
         archiver.awaitState(State.SPOOL_FULL);
         awaitWrites(load, 50);
         return archiver;
     }
 
     @Test
-    void whatIsCompactedWhileTheSpoolIsFullLeavesAGapWithAName() throws Exception {
+    void recordsGapForCompactionWhileSpoolIsFull() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 1);
                 var load = Load.later(bench)) {
             var archiver = withFullSpool(bench, load);
@@ -290,7 +291,7 @@ class GapIT {
             awaitWrites(load, 20);
             long received = archiver.status().receivedRevision();
             assertThat(received).isLessThan(compacted - 1);
-            bringStoreBack();
+            makeStoreAvailable();
             archiver.awaitArchived(compacted);
             awaitWrites(load, 20);
             load.stop();
@@ -303,8 +304,8 @@ class GapIT {
                         assertThat(gap.last()).isEqualTo(compacted - 1);
                         assertThat(gap.reason()).contains("compacted at revision " + compacted);
                     });
-            assertThat(bench.catalogue().gaps()).isEqualTo(archiver.status().gaps());
-            // What waited on this machine is in the store, up to the gap.
+            assertThat(bench.catalog().gaps()).isEqualTo(archiver.status().gaps());
+            // The spooled changes before the gap were uploaded.
             var window = bench.window();
             assertThat(window.ranges()).hasSize(2);
             assertThat(window.ranges().getFirst().last()).isEqualTo(received);
@@ -313,7 +314,7 @@ class GapIT {
     }
 
     @Test
-    void aCompactionThatOvertakesTheArchiverLeavesAGapWithAName() throws Exception {
+    void recordsGapWhenCompactionOvertakesArchiver() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 1);
                 var load = Load.later(bench)) {
             long archived;
@@ -338,7 +339,7 @@ class GapIT {
             assertThat(gap.first()).isEqualTo(archived + 1);
             assertThat(gap.last()).isEqualTo(compacted - 1);
             assertThat(gap.reason()).contains("compacted at revision " + compacted);
-            assertThat(bench.catalogue().gaps()).containsExactly(gap);
+            assertThat(bench.catalog().gaps()).containsExactly(gap);
             var window = bench.window();
             assertThat(window.ranges()).hasSize(2);
             assertThat(window.missing()).hasSize(1);
@@ -352,7 +353,7 @@ class GapIT {
     }
 
     @Test
-    void anArchiverTooFarBehindTakesASnapshotInstead() throws Exception {
+    void takesSnapshotWhenTooFarBehind() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 1);
                 var load = Load.later(bench)) {
             try (var archiver = bench.archiver()) {
@@ -365,7 +366,7 @@ class GapIT {
             var next = bench.archiver("spool", ArchiveBench.SETTINGS.withLimits(1 << 20, 100));
             next.awaitArchived(bench.revision());
 
-            // Nothing was compacted: the new snapshot has the history that was not followed.
+            // Nothing was compacted, so the new snapshot contains the skipped history.
             assertThat(bench.backups.catalog().backups()).hasSize(2);
             assertThat(next.status().gaps()).isEmpty();
             assertThat(bench.window().missing()).isEmpty();
@@ -373,9 +374,9 @@ class GapIT {
         }
     }
 
-    /// However fast a snapshot is stored, a busy cluster has gone on by then.
+    /// A busy cluster is always ahead of the snapshot by the time it is stored.
     @Test
-    void anArchiverFollowsTheSnapshotThatItTookHoweverBusyTheClusterIs() throws Exception {
+    void streamsFromItsOwnSnapshotOnBusyCluster() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 1);
                 var load = Load.on(bench, bench.endpoints())) {
             awaitWrites(load, 20);
@@ -389,7 +390,7 @@ class GapIT {
     }
 
     @Test
-    void aHistoryThatWasRolledBackClosesItsLineage() throws Exception {
+    void startsNewLineageAfterRollback() throws Exception {
         try (var bench = ArchiveBench.start(root, VERSION, 1);
                 var load = Load.later(bench)) {
             var member = bench.cluster.member(1);
@@ -412,7 +413,7 @@ class GapIT {
             copy(copy, member.dataDirectory());
             member.start();
             bench.cluster.awaitReady();
-            // As many revisions as before, and more, with other content.
+            // Write past the old revision with different content.
             for (long revision = bench.revision(); revision <= all.lastKey() + 5; revision++) {
                 bench.cluster.etcdctl(member, "put", "other", "" + revision);
             }

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Writes until it is stopped, and remembers at which revision each acknowledged write happened.
+/// Writes keys until stopped, and records the revision of each acknowledged write.
 final class Load implements AutoCloseable {
     private static final Duration DEADLINE = Duration.ofSeconds(5);
     private static final int WRITERS = 2;
@@ -37,12 +37,12 @@ final class Load implements AutoCloseable {
         return load;
     }
 
-    /// One that is yet to begin.
+    /// Creates a load that does not write until [#begin] is called.
     static Load later(ArchiveBench bench) throws EtcdException {
         return new Load(KeyValueClient.of(bench.endpoints(), bench.cluster.tls(), DEADLINE));
     }
 
-    /// Begins to write; does nothing when it writes already.
+    /// Starts the writers, unless they are already running.
     void begin() {
         if (begun.compareAndSet(false, true)) {
             for (int i = 0; i < WRITERS; i++) {
@@ -61,7 +61,7 @@ final class Load implements AutoCloseable {
                             keys.put("load/" + number % 50, text.getBytes(StandardCharsets.UTF_8));
                     acknowledged.put(revision, text);
                 } catch (EtcdException unknown) {
-                    // It may have happened or not: the archive says.
+                    // The outcome is unknown, so the write does not count as acknowledged.
                     stopped.await(50, TimeUnit.MILLISECONDS);
                 }
             }
@@ -70,7 +70,7 @@ final class Load implements AutoCloseable {
         }
     }
 
-    /// What was acknowledged so far, by revision.
+    /// Returns the writes acknowledged so far, by revision.
     ConcurrentSkipListMap<Long, String> acknowledged() {
         return acknowledged;
     }
@@ -79,7 +79,7 @@ final class Load implements AutoCloseable {
         return acknowledged.isEmpty() ? 0 : acknowledged.lastKey();
     }
 
-    /// No further write begins, and none is under way any more.
+    /// Stops writing and waits for the writes in progress.
     void stop() {
         stopped.countDown();
         writers.close();

@@ -12,30 +12,30 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// What an archiver hears of its members, as they say it; remembers whom it follows, and where etcd
-/// had to split a revision over two messages.
+/// A watch client that delegates to another and records the watched member and the revisions that
+/// etcd split across messages.
 final class Overheard implements WatchClient {
     private final WatchClient members;
     private final AtomicInteger splitRevisions = new AtomicInteger();
     private final AtomicInteger cutsBetweenFragments = new AtomicInteger();
     private volatile Optional<Endpoint> followed = Optional.empty();
 
-    /// @param members stay the caller's to close
+    /// @param members the delegate, which the caller must close
     Overheard(WatchClient members) {
         this.members = members;
     }
 
-    /// The member whose watch was opened last.
+    /// Returns the member of the most recent watch.
     Endpoint followed() {
         return followed.orElseThrow();
     }
 
-    /// How often a message went on with the revision that the one before it ended in.
+    /// Counts the messages that continued the last revision of the previous message.
     int splitRevisions() {
         return splitRevisions.get();
     }
 
-    /// How often a watch ended after a fragment that was not the last.
+    /// Counts the watches that failed between two fragments.
     int cutsBetweenFragments() {
         return cutsBetweenFragments.get();
     }
@@ -60,7 +60,7 @@ final class Overheard implements WatchClient {
         public Optional<Message> next(Duration wait) throws EtcdException, InterruptedException {
             try {
                 var message = watch.next(wait);
-                message.ifPresent(this::hear);
+                message.ifPresent(this::record);
                 return message;
             } catch (EtcdException cut) {
                 if (unfinished != 0) {
@@ -70,7 +70,7 @@ final class Overheard implements WatchClient {
             }
         }
 
-        private void hear(Message message) {
+        private void record(Message message) {
             if (message instanceof Changed(var changes, var fragment)) {
                 if (changes.getFirst().revision() == unfinished) {
                     splitRevisions.incrementAndGet();
@@ -117,6 +117,6 @@ final class Overheard implements WatchClient {
 
     @Override
     public void close() {
-        // The members are the caller's.
+        // The caller closes the delegate.
     }
 }

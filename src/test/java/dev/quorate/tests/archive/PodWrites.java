@@ -25,14 +25,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// The busy part of a Kubernetes cluster: many writers put the status of the same pods, as fast as
-/// the member takes it. As a program, `PodWrites COUNT`, it puts so many to the cluster that
-/// `ETCDCTL_ENDPOINTS` and its like name.
+/// Simulates a busy Kubernetes cluster: many writers update the status of the same pods as fast as
+/// the member allows. `PodWrites COUNT` sends COUNT puts to the cluster that the `ETCDCTL_*`
+/// variables identify.
 final class PodWrites implements AutoCloseable {
-    /// Of one transaction.
+    /// The number of puts per transaction.
     static final int OPERATIONS = 100;
 
-    /// As many as wrote when the peers' figures were taken.
+    /// The number of writers used for the published comparison.
     private static final int WRITERS = 128;
 
     static final int HOT_KEYS = 20_000;
@@ -53,7 +53,7 @@ final class PodWrites implements AutoCloseable {
         }
     }
 
-    /// To the cluster that the environment names.
+    /// Connects to the cluster that the `ETCDCTL_*` variables identify.
     static PodWrites toTheNamed() throws Exception {
         var tls =
                 new ClientTls(
@@ -75,21 +75,21 @@ final class PodWrites implements AutoCloseable {
                         .build());
     }
 
-    /// What a load came to.
+    /// The measurements of one load.
     ///
-    /// @param latencies of each call in nanoseconds, in rising order
+    /// @param latencies the duration of each call in nanoseconds, in ascending order
     record Result(int events, double seconds, long[] latencies) {
         double milliseconds(double share) {
             return latencies[(int) (latencies.length * share)] / 1e6;
         }
     }
 
-    /// One revision each.
+    /// Sends single puts, one per revision.
     Result put(int count) throws Exception {
         return load(count, 1, (keys, number) -> await(keys.put(key(number), value(number))));
     }
 
-    /// Transactions of [#OPERATIONS] puts.
+    /// Sends transactions of [#OPERATIONS] puts.
     Result transactions(int count) throws Exception {
         return load(
                 count,
@@ -104,12 +104,12 @@ final class PodWrites implements AutoCloseable {
                 });
     }
 
-    /// In one transaction.
+    /// Commits the puts in one transaction.
     void commit(List<Op> puts) throws Exception {
         await(client.getKVClient().txn().Then(puts.toArray(Op[]::new)).commit());
     }
 
-    /// One call of a writer.
+    /// One request of a writer.
     private interface Write {
         void write(KV keys, int number) throws Exception;
     }
@@ -145,7 +145,7 @@ final class PodWrites implements AutoCloseable {
         return call.get(CALL.toSeconds(), TimeUnit.SECONDS);
     }
 
-    /// Spread over the hot keys, each time alike.
+    /// Spreads the writes deterministically over the hot keys.
     private static ByteSequence key(int number) {
         var hot = Math.floorMod(number * 2_654_435_761L, HOT_KEYS);
         return bytes("/registry/pods/default/workload-%06d".formatted(hot));

@@ -21,8 +21,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// The archive of a cluster whose backups are encrypted: written and continued by one who cannot
-/// read it, and read by the recipients with nothing but the tools that `docs/formats.md` names.
+/// Checks that an encrypted archive is written and resumed without an identity, and that recipients
+/// can read it using only the tools listed in `docs/formats.md`.
 class SealedArchiveIT {
     private static final String VERSION = "3.6.16";
 
@@ -49,14 +49,14 @@ class SealedArchiveIT {
     }
 
     @Test
-    void isWrittenAndContinuedWithoutAnIdentityAndReadWithOne() throws Exception {
+    void writesWithoutIdentityAndReadsWithIdentity() throws Exception {
         try (var bench = bench();
                 var load = Load.later(bench)) {
             try (var first = bench.archiver()) {
                 first.awaitState(State.STREAMING);
                 load.begin();
                 first.awaitArchived(60);
-                // Even one that is killed leaves its spool to the next.
+                // The next archiver takes over the spool of a killed one.
                 first.interrupt();
             }
             try (var next = bench.archiver()) {
@@ -67,17 +67,17 @@ class SealedArchiveIT {
 
             bench.expectReplayIsTheCluster(bench.lineage);
             bench.expectAll(load.acknowledged());
-            assertThat(bench.catalogue().runs()).hasSize(1);
+            assertThat(bench.catalog().runs()).hasSize(1);
             assertThat(bench.window().missing()).isEmpty();
             assertThat(bench.backups.catalog().backups()).hasSize(1);
-            expectNothingReadable();
-            expectToolsReadIt(bench);
-            expectOthersAreRefused(bench);
+            expectNoPlaintext();
+            expectReadableWithStandardTools(bench);
+            expectOtherIdentitiesRejected(bench);
         }
     }
 
-    /// Neither in the store nor in what the archiver leaves on this machine.
-    private void expectNothingReadable() throws IOException {
+    /// Asserts that neither the store nor the spool contains plaintext.
+    private void expectNoPlaintext() throws IOException {
         for (var place : List.of("store", "spool")) {
             try (var files = Files.walk(root.resolve(place))) {
                 for (var file : files.filter(Files::isRegularFile).toList()) {
@@ -89,11 +89,11 @@ class SealedArchiveIT {
         }
     }
 
-    private void expectToolsReadIt(ArchiveBench bench) throws Exception {
+    private void expectReadableWithStandardTools(ArchiveBench bench) throws Exception {
         var page = Files.readString(Shell.repository().resolve("docs/formats.md"));
         var from = page.indexOf("head=$((8");
         var script = page.substring(from, page.indexOf("```", from)).replace("identity", "$id");
-        for (var entry : bench.catalogue().segments()) {
+        for (var entry : bench.catalog().segments()) {
             var body = root.resolve("body");
             shell.run(
                     "cd '%s'; id='%s'; f='%s'; %s"
@@ -107,12 +107,12 @@ class SealedArchiveIT {
         }
     }
 
-    private void expectOthersAreRefused(ArchiveBench bench) throws Exception {
-        var catalogue = bench.catalogue();
+    private void expectOtherIdentitiesRejected(ArchiveBench bench) throws Exception {
+        var catalog = bench.catalog();
         for (var wrong : List.of(AgeIdentities.NONE, AgeIdentities.read(others))) {
             var log = bench.log.withIdentities(wrong);
             var scratch = ScratchDirectory.at(Files.createDirectories(root.resolve("scratch")));
-            try (var cursor = log.read(catalogue, bench.lineage, 1, scratch)) {
+            try (var cursor = log.read(catalog, bench.lineage, 1, scratch)) {
                 assertThatThrownBy(cursor::nextRevision)
                         .isInstanceOfSatisfying(
                                 OperatorException.class,
@@ -123,7 +123,7 @@ class SealedArchiveIT {
     }
 
     @Test
-    void otherRecipientsOrALostKeyBeginAnotherChainWithoutAHole() throws Exception {
+    void startsNewChainWithoutGapAfterRecipientChangeOrKeyLoss() throws Exception {
         try (var bench = bench();
                 var load = Load.later(bench)) {
             try (var first = bench.archiver()) {
@@ -145,7 +145,7 @@ class SealedArchiveIT {
                 assertThat(third.status().gaps()).isEmpty();
             }
 
-            assertThat(bench.catalogue().runs()).hasSize(3);
+            assertThat(bench.catalog().runs()).hasSize(3);
             assertThat(bench.backups.catalog().backups()).hasSize(3);
             var window = bench.window();
             assertThat(window.missing()).isEmpty();

@@ -8,11 +8,11 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
-/// Runs what a person would type.
+/// Runs shell commands as an operator would.
 record Shell(Path directory) {
     private static final int DEADLINE_SECONDS = 60;
 
-    /// @return what it printed; it has to succeed
+    /// Runs a script, asserts that it succeeds, and returns its standard output.
     String run(String script) throws IOException, InterruptedException {
         var out = directory.resolve("shell-out.txt");
         var errors = directory.resolve("shell-errors.txt");
@@ -30,11 +30,13 @@ record Shell(Path directory) {
         }
     }
 
-    /// The root of the sources.
+    /// Returns the root of the source tree.
     static Path repository() {
         var at = Path.of("").toAbsolutePath();
         while (!Files.exists(at.resolve("docs/formats.md"))) {
-            at = Objects.requireNonNull(at.getParent(), "docs/formats.md is nowhere above");
+            at =
+                    Objects.requireNonNull(
+                            at.getParent(), "no parent directory contains docs/formats.md");
         }
         return at;
     }

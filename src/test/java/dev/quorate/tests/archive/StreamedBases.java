@@ -19,7 +19,7 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 
-/// Snapshots of a bench's cluster, as `backup now` takes them of a managed one.
+/// Takes base snapshots of a test cluster the way `backup now` does for a managed cluster.
 record StreamedBases(ArchiveSide side) implements BaseSnapshots {
     private static final Duration DEADLINE = Duration.ofSeconds(20);
 
@@ -36,11 +36,11 @@ record StreamedBases(ArchiveSide side) implements BaseSnapshots {
                         side.etcd().snapshot(endpoint, out, DEADLINE);
                     }
                     return of(publish(file, takenAt, member, revision));
-                } catch (EtcdException unanswered) {
-                    System.err.println(unanswered.getMessage());
+                } catch (EtcdException unreachable) {
+                    System.err.println(unreachable.getMessage());
                 }
             }
-            throw new IOException("no member gave a snapshot");
+            throw new IOException("no member provided a snapshot");
         } finally {
             Files.deleteIfExists(file);
         }
@@ -59,7 +59,7 @@ record StreamedBases(ArchiveSide side) implements BaseSnapshots {
         try (var snapshot = SnapshotFile.open(file)) {
             if (!(snapshot.verify(TrailerRule.REQUIRED)
                     instanceof SnapshotVerdict.Intact(var report))) {
-                throw new IOException("the snapshot is not sound");
+                throw new IOException("the snapshot is corrupt");
             }
             return side.backups()
                     .publish(

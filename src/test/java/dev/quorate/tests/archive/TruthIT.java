@@ -28,24 +28,23 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
-/// A snapshot and the changes behind it, held against what the members themselves said of their
-/// data meanwhile.
+/// Verifies a snapshot and its archived changes against HashKV samples from the members.
 class TruthIT {
     @TempDir private Path root;
 
     @Test
-    void aSnapshotAndItsChangesAreWhatTwoMembersHad() throws Exception {
-        provenBy("3.6.16");
+    void snapshotAndChangesMatchHashKvOfTwoMembers() throws Exception {
+        verifyOn("3.6.16");
     }
 
     @Tag("full")
     @ParameterizedTest
     @ValueSource(strings = {"3.4.23", "3.5.35", "3.7.3"})
-    void theyAreOnOtherVersionsToo(String version) throws Exception {
-        provenBy(version);
+    void snapshotAndChangesMatchHashKvOnOtherVersions(String version) throws Exception {
+        verifyOn(version);
     }
 
-    private void provenBy(String version) throws Exception {
+    private void verifyOn(String version) throws Exception {
         var settings =
                 ArchiveBench.SETTINGS.withPolling(Duration.ofMillis(200), Duration.ofMillis(700));
         try (var bench = ArchiveBench.start(root, version, 3)) {
@@ -62,7 +61,7 @@ class TruthIT {
                 load.stop();
                 archiver.awaitArchived(bench.revision());
             }
-            var verdict = verify(bench, bench.catalogue());
+            var verdict = verify(bench, bench.catalog());
 
             assertThat(verdict.problem()).isEmpty();
             assertThat(verdict.level()).isEqualTo(VerificationLevel.HASHKV);
@@ -77,8 +76,8 @@ class TruthIT {
                                 assertThat(sample.revision())
                                         .isGreaterThanOrEqualTo(backup.manifest().revision());
                             });
-            expectEverySampleIsMet(bench);
-            expectAWrongOneIsFound(bench);
+            expectEverySampleMatches(bench);
+            expectMismatchIsDetected(bench);
         }
     }
 
@@ -87,18 +86,18 @@ class TruthIT {
                 .atMost(ArchiveBench.DEADLINE)
                 .pollInterval(Duration.ofMillis(200))
                 .until(() ->
-                        bench.catalogue().segments().stream()
+                        bench.catalog().segments().stream()
                                 .flatMap(entry -> entry.segment().samples().stream())
                                 .anyMatch(mark -> mark.revision() > after));
     }
 
-    private Verdict verify(ArchiveBench bench, LogCatalog catalogue) throws Exception {
+    private Verdict verify(ArchiveBench bench, LogCatalog catalog) throws Exception {
         return new BackupVerifier(
                         bench.backups,
                         bench.key.verifyingKey(),
                         new VerifyOptions(
                                 Optional.of(bench.key), "test", InstantSource.system(), () -> {}))
-                .with(bench.log, catalogue)
+                .with(bench.log, catalog)
                 .verify(
                         bench.backups.catalog().backups().getFirst(),
                         VerificationLevel.HASHKV,
@@ -106,15 +105,15 @@ class TruthIT {
                         TransferListener.none());
     }
 
-    /// Before and after a compaction, each sample by itself. The member that gave the snapshot
-    /// proves nothing alone.
-    private void expectEverySampleIsMet(ArchiveBench bench) throws Exception {
-        var catalogue = bench.catalogue();
+    /// Verifies the samples of each segment separately, before and after a compaction. A sample
+    /// from the snapshot's source member is not sufficient on its own.
+    private void expectEverySampleMatches(ArchiveBench bench) throws Exception {
+        var catalog = bench.catalog();
         var source = bench.backups.catalog().backups().getFirst().manifest().source().member();
-        for (var entry : catalogue.segments()) {
+        for (var entry : catalog.segments()) {
             if (entry.segment().samples().stream()
                     .anyMatch(mark -> !mark.member().equals(source))) {
-                var alone = withMarks(catalogue, entry, entry.segment().samples());
+                var alone = withSamples(catalog, entry, entry.segment().samples());
                 assertThat(verify(bench, alone).level())
                         .as(entry.segment().samples().toString())
                         .isEqualTo(VerificationLevel.HASHKV);
@@ -122,18 +121,19 @@ class TruthIT {
         }
     }
 
-    /// Two members that say the same are right, and one by itself may be what is damaged.
-    private void expectAWrongOneIsFound(ArchiveBench bench) throws Exception {
-        var catalogue = bench.catalogue();
+    /// Two members that contradict the backup show that it is corrupt. A single member may itself
+    /// be corrupt.
+    private void expectMismatchIsDetected(ArchiveBench bench) throws Exception {
+        var catalog = bench.catalog();
         var entry =
-                catalogue.segments().stream()
-                        .filter(at -> !wrongOnes(at).isEmpty())
+                catalog.segments().stream()
+                        .filter(at -> !alteredSamples(at).isEmpty())
                         .findFirst()
                         .orElseThrow();
-        var wrong = wrongOnes(entry);
+        var wrong = alteredSamples(entry);
 
-        var alone = verify(bench, withMarks(catalogue, entry, wrong.subList(0, 1)));
-        var verdict = verify(bench, withMarks(catalogue, entry, wrong));
+        var alone = verify(bench, withSamples(catalog, entry, wrong.subList(0, 1)));
+        var verdict = verify(bench, withSamples(catalog, entry, wrong));
 
         assertThat(verdict.level()).isEqualTo(VerificationLevel.CORRUPT);
         assertThat(verdict.problem()).get().asString().contains("HashKV");
@@ -141,8 +141,9 @@ class TruthIT {
         assertThat(alone.problem()).get().asString().contains("the only sampled member");
     }
 
-    /// Of two members at one revision; empty where no two were asked.
-    private static List<HashKvSample> wrongOnes(Entry entry) {
+    /// Returns altered samples of two members at one revision, or an empty list if there is no such
+    /// pair.
+    private static List<HashKvSample> alteredSamples(Entry entry) {
         var marks = entry.segment().samples();
         return marks.stream()
                 .filter(mark ->
@@ -160,25 +161,25 @@ class TruthIT {
                 mark.member(), mark.revision(), mark.compactRevision(), mark.hash() ^ 1, mark.at());
     }
 
-    /// A catalogue in which this segment alone has samples.
-    private static LogCatalog withMarks(
-            LogCatalog catalogue, Entry chosen, List<HashKvSample> marks) {
+    /// Returns a catalog in which only the chosen segment has samples.
+    private static LogCatalog withSamples(
+            LogCatalog catalog, Entry chosen, List<HashKvSample> marks) {
         return new LogCatalog(
-                catalogue.cluster(),
-                catalogue.segments().stream()
+                catalog.cluster(),
+                catalog.segments().stream()
                         .map(entry ->
                                 new Entry(
                                         entry.key(),
                                         entry.name(),
-                                        marked(
+                                        copyWithSamples(
                                                 entry.segment(),
                                                 entry.equals(chosen) ? marks : List.of())))
                         .toList(),
-                catalogue.gaps(),
-                catalogue.unusable());
+                catalog.gaps(),
+                catalog.unusable());
     }
 
-    private static Segment marked(Segment segment, List<HashKvSample> marks) {
+    private static Segment copyWithSamples(Segment segment, List<HashKvSample> marks) {
         return new Segment(
                 segment.lineage(),
                 segment.first(),

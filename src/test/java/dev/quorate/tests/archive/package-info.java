@@ -1,4 +1,4 @@
-/// The archive of all changes, against real etcd: nothing is left out, whatever happens.
+/// End-to-end tests of continuous archiving against real etcd clusters.
 @NullMarked
 package dev.quorate.tests.archive;
 

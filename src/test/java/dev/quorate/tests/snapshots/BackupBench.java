@@ -13,9 +13,8 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Locale;
 
-/// What a backup takes in a process that has made some before, as the daemon has: `BackupBench HOME
-/// COMMAND...` runs a command for each line that it reads, and prints its processor seconds and
-/// wall seconds.
+/// Measures backups in a warmed-up process, such as the daemon. `BackupBench STATE_DIRECTORY
+/// COMMAND...` runs the command once per input line, and prints its CPU and wall time in seconds.
 final class BackupBench {
     private static final double SECOND_NANOS = 1e9;
 
@@ -25,8 +24,8 @@ final class BackupBench {
         var system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
         var commandLine = new InProcessCli(Path.of(arguments[0]));
         var command = Arrays.copyOfRange(arguments, 1, arguments.length);
-        var told = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        while (told.readLine() != null) {
+        var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        while (input.readLine() != null) {
             long before = system.getProcessCpuTime();
             long began = System.nanoTime();
             commandLine.succeed(command);

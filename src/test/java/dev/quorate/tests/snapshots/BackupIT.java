@@ -41,7 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/// Backups by command, of a cluster that was made by command.
+/// Tests the backup commands on a cluster created with `cluster create`.
 class BackupIT {
     private static final String VERSION = "3.6.16";
     private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -51,13 +51,13 @@ class BackupIT {
     private static Cluster cluster;
     private static S3Server server;
 
-    /// How a command ended, and what it said.
-    private record Ended(int code, String out, String err) {
+    /// The exit code and output of a command.
+    private record Result(int code, String out, String err) {
         JsonNode json() {
             return JsonMapper.builder().build().readTree(out);
         }
 
-        Ended expect(int expected) {
+        Result expect(int expected) {
             assertThat(code).as(out + err).isEqualTo(expected);
             return this;
         }
@@ -82,11 +82,11 @@ class BackupIT {
         cluster.close();
     }
 
-    private static Ended quorate(String... arguments) {
+    private static Result quorate(String... arguments) {
         return quorate(root.resolve("home"), arguments);
     }
 
-    private static Ended quorate(Path home, String... arguments) {
+    private static Result quorate(Path home, String... arguments) {
         var out = new StringWriter();
         var err = new StringWriter();
         var environment =
@@ -104,7 +104,7 @@ class BackupIT {
                         .setOut(new PrintWriter(out, true))
                         .setErr(new PrintWriter(err, true))
                         .execute(arguments);
-        return new Ended(code, out.toString(), err.toString());
+        return new Result(code, out.toString(), err.toString());
     }
 
     private static String[] with(List<String> store, String... arguments) {
@@ -143,24 +143,27 @@ class BackupIT {
 
     @Test
     @Tag("full")
-    void aServerThatIgnoresConditionsBringsAWarning() throws Exception {
-        var directory = Files.createDirectory(root.resolve("ignorant"));
-        try (var ignorant = S3Server.startWithoutSignatures(directory);
-                var proxy = FaultyProxy.inFrontOf(ignorant.endpoint())) {
-            ignorant.createBucket("snapshots");
+    void warnsWhenServerIgnoresConditionalWrites() throws Exception {
+        var directory = Files.createDirectory(root.resolve("unconditional"));
+        try (var unconditional = S3Server.startWithoutSignatures(directory);
+                var proxy = FaultyProxy.inFrontOf(unconditional.endpoint())) {
+            unconditional.createBucket("snapshots");
             proxy.setBehavior(request -> new Action.Forward(request.without("If-None-Match")));
 
             var store = s3Store(proxy.endpoint(), "dev");
             var taken = quorate(with(store, "backup", "now", "-c", "dev")).expect(0);
 
-            assertThat(taken.err()).contains("ignores conditional writes of small objects");
+            assertThat(taken.err()).contains("ignores conditional writes for single-part uploads");
         }
-        assertThat(quorate(with(s3Store("honest"), "backup", "now", "-c", "dev")).expect(0).err())
+        assertThat(
+                        quorate(with(s3Store("conditional"), "backup", "now", "-c", "dev"))
+                                .expect(0)
+                                .err())
                 .doesNotContain("conditional writes");
     }
 
     @Test
-    void theStatusNamesTheLineageThatBackupsCarry() throws Exception {
+    void statusShowsTheLineageOfTheBackups() throws Exception {
         var store = directoryStore("lineages");
         quorate(with(store, "backup", "now", "-c", "dev")).expect(0);
 
@@ -176,12 +179,12 @@ class BackupIT {
     }
 
     @Test
-    void goesToADirectoryAndComesBackAsTheOfficialToolReadsIt() throws Exception {
+    void exportFromDirectoryIsReadableByEtcdutl() throws Exception {
         roundTrip(directoryStore("round-trip"));
     }
 
     @Test
-    void goesToAnS3ServerAndComesBackAsTheOfficialToolReadsIt() throws Exception {
+    void exportFromS3IsReadableByEtcdutl() throws Exception {
         roundTrip(s3Store("round/trip"));
     }
 
@@ -224,26 +227,26 @@ class BackupIT {
     }
 
     @Test
-    void aManagerThatNeverSawTheClusterReadsItsBackups() throws Exception {
-        var store = directoryStore("stranger");
+    void readsBackupsOfClusterThatIsNotInStateDirectory() throws Exception {
+        var store = directoryStore("shared");
         var taken =
                 quorate(with(store, "backup", "now", "-c", "dev", "-o", "json")).expect(0).json();
-        var stranger = root.resolve("stranger-home");
+        var otherState = root.resolve("other-state");
 
         var listed =
-                quorate(stranger, with(store, "backup", "list", "-c", "dev", "-o", "json"))
+                quorate(otherState, with(store, "backup", "list", "-c", "dev", "-o", "json"))
                         .expect(0);
-        quorate(stranger, with(store, "backup", "verify", "-c", "dev")).expect(0);
-        quorate(stranger, with(store, "backup", "list", "-c", "nobody")).expect(5);
-        quorate(stranger, with(store, "backup", "list", "-c", "../dev")).expect(2);
-        quorate(stranger, with(store, "backup", "now", "-c", "dev")).expect(5);
+        quorate(otherState, with(store, "backup", "verify", "-c", "dev")).expect(0);
+        quorate(otherState, with(store, "backup", "list", "-c", "missing")).expect(5);
+        quorate(otherState, with(store, "backup", "list", "-c", "../dev")).expect(2);
+        quorate(otherState, with(store, "backup", "now", "-c", "dev")).expect(5);
 
         assertThat(listed.json().path("items").get(0).path("id")).isEqualTo(taken.path("id"));
         assertThat(listed.err()).contains("Signing key according to the store: SHA256:");
     }
 
     @Test
-    void aDamagedBackupIsNamedAndNeverExported() throws Exception {
+    void reportsCorruptBackupAndRefusesToExportIt() throws Exception {
         var store = directoryStore("damaged");
         var taken =
                 quorate(with(store, "backup", "now", "-c", "dev", "-o", "json")).expect(0).json();
@@ -284,7 +287,7 @@ class BackupIT {
     }
 
     @Test
-    void retentionShowsItsPlanAndKeepsTheNewest() throws Exception {
+    void pruneShowsPlanAndRetainsNewestBackup() throws Exception {
         var store = directoryStore("pruned");
         for (int i = 0; i < 3; i++) {
             quorate(with(store, "backup", "now", "-c", "dev")).expect(0);
@@ -305,7 +308,7 @@ class BackupIT {
     }
 
     @Test
-    void aClusterThatLostItsKeysPushesOutNoGoodBackup() throws Exception {
+    void retainsGoodBackupsAfterClusterLosesItsKeys() throws Exception {
         var store = directoryStore("emptied");
         put("precious", 1_000);
         for (int i = 0; i < 2; i++) {
@@ -329,13 +332,13 @@ class BackupIT {
                                 "--window",
                                 "0s"))
                 .expect(0);
-        var kept = quorate(with(store, "backup", "list", "-c", "dev", "-o", "json")).json();
+        var retained = quorate(with(store, "backup", "list", "-c", "dev", "-o", "json")).json();
 
         var last = good.path("items").get(1).path("id").asString();
         assertThat(taken.err())
                 .contains("suspect: the key count dropped by more than half: ")
                 .contains("next:  quorate restore plan -c dev ", " --to-snapshot " + last);
-        assertThat(kept.path("items")).hasSize(4).containsAll(good.path("items"));
+        assertThat(retained.path("items")).hasSize(4).containsAll(good.path("items"));
         var plan =
                 quorate(
                                 with(
@@ -353,9 +356,10 @@ class BackupIT {
         assertThat(plan.out()).contains(last);
     }
 
-    /// A yes is no name: the points from before a compaction are in no later backup.
+    /// `--yes` is not sufficient, because no later backup contains the revisions before a
+    /// compaction.
     @Test
-    void whoShrinksTheWindowNamesTheCluster() throws Exception {
+    void requiresClusterNameToShrinkRecoveryWindow() throws Exception {
         var store = directoryStore("shrunk");
         quorate(with(store, "backup", "now", "-c", "dev")).expect(0);
         put("shrunk", 2);
@@ -386,18 +390,18 @@ class BackupIT {
     }
 
     @Test
-    void twoAtOnceAreOne() throws Exception {
+    void refusesConcurrentBackup() throws Exception {
         var store = directoryStore("held");
-        try (var _ = cluster.lock(Role.BACKUP, "backup now -c dev", "somebody")) {
+        try (var _ = cluster.lock(Role.BACKUP, "backup now -c dev", "alice")) {
             var second = quorate(with(store, "backup", "now", "-c", "dev")).expect(9);
 
-            assertThat(second.err()).contains("backup now -c dev by somebody");
+            assertThat(second.err()).contains("backup now -c dev by alice");
         }
         quorate(with(store, "backup", "now", "-c", "dev")).expect(0);
     }
 
     @Test
-    void aStoreOfAnotherClusterIsRefused() throws Exception {
+    void refusesRepositoryOfAnotherCluster() throws Exception {
         var store = directoryStore("foreign");
         quorate(with(store, "backup", "now", "-c", "dev")).expect(0);
         var card = root.resolve("foreign/dev/cluster.json");
@@ -406,7 +410,8 @@ class BackupIT {
         Files.delete(card);
         Files.writeString(card, others);
 
-        // Whoever may write there can say so of a folder that is ours.
+        // Anyone with write access can forge `cluster.json`, but the signed backups identify the
+        // owner.
         var warned = quorate(with(store, "backup", "now", "-c", "dev")).expect(3);
         assertThat(warned.err()).contains("dev/cluster.json").contains("has been replaced");
 
@@ -420,7 +425,7 @@ class BackupIT {
     }
 
     @Test
-    void statusSaysWhenTheLastBackupWasTaken() throws Exception {
+    void statusShowsLastBackup() throws Exception {
         quorate("backup", "now", "-c", "dev").expect(0);
 
         assertThat(quorate("cluster", "status", "dev").out())

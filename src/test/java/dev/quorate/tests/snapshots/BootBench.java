@@ -25,14 +25,13 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// Measures how much sooner a restored member serves when history was left out while its file was
-/// rebuilt: `BootBench DIRECTORY SEED.db [REVISIONS [KEYS [VERSION]]]`. The seed is a snapshot of
-/// any member of that version. Prints the time from start to health with history and without, and
-/// their ratio.
+/// Measures how much faster a restored member starts if the rebuild omits history: `BootBench
+/// DIRECTORY SEED.db [REVISIONS [KEYS [VERSION]]]`. The seed is any snapshot of that version.
+/// Prints the time until the member is healthy, with and without history, and the ratio.
 final class BootBench {
     private static final int VALUE_BYTES = 64;
     private static final int ROUNDS = 3;
-    private static final Duration BOOT_MAX = Duration.ofMinutes(20);
+    private static final Duration BOOT_TIMEOUT = Duration.ofMinutes(20);
     private static final long POLL_NANOS = 10_000_000;
 
     private final Path directory;
@@ -54,7 +53,7 @@ final class BootBench {
             var plan = Rebuild.from(seed).events(new Overwrites(revisions, keys)).upTo(last);
             var kept = bench.file("kept.db");
             var compacted = bench.file("compacted.db");
-            double keptSeconds = time(() -> plan.writeTo(kept));
+            double fullSeconds = time(() -> plan.writeTo(kept));
             double compactedSeconds = time(() -> plan.compactedAt(last).writeTo(compacted));
             System.out.printf(
                     "%,d revisions of %,d keys: %d MiB in %.1f s, without history %d MiB in %.1f"
@@ -62,7 +61,7 @@ final class BootBench {
                     revisions,
                     keys,
                     Files.size(kept) >> 20,
-                    keptSeconds,
+                    fullSeconds,
                     Files.size(compacted) >> 20,
                     compactedSeconds);
             var with = new ArrayList<Double>();
@@ -99,7 +98,7 @@ final class BootBench {
         return values.stream().sorted().toList().get(values.size() / 2);
     }
 
-    /// @return seconds from the start of the restored member to its health
+    /// Restores a member and returns the seconds from its start until it is healthy.
     private double boot(Path snapshot) throws IOException, InterruptedException {
         var data = directory.resolve("boot");
         DurableFiles.deleteTree(data);
@@ -150,11 +149,11 @@ final class BootBench {
     private static void awaitHealth(Process etcd, String client)
             throws IOException, InterruptedException {
         var request = HttpRequest.newBuilder(URI.create(client + "/health")).build();
-        var deadline = System.nanoTime() + BOOT_MAX.toNanos();
+        var deadline = System.nanoTime() + BOOT_TIMEOUT.toNanos();
         try (var http = HttpClient.newHttpClient()) {
             while (!healthy(http, request)) {
                 if (!etcd.isAlive() || System.nanoTime() > deadline) {
-                    throw new IOException("etcd does not serve");
+                    throw new IOException("etcd did not become healthy");
                 }
                 LockSupport.parkNanos(POLL_NANOS);
             }
@@ -170,7 +169,7 @@ final class BootBench {
         }
     }
 
-    /// Puts of the same keys again and again, made as they are asked for.
+    /// Generates puts on demand that overwrite the same keys repeatedly.
     private record Overwrites(long count, int keys) implements EventSource {
         @Override
         public Cursor after(long revision) {

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
-/// Backups that only the owner of a key can read, told with the real age tool.
+/// Tests encrypted backups with the real `age` tool.
 class EncryptedBackupIT {
     private static final int TOOL_DEADLINE_SECONDS = 60;
 
@@ -39,45 +39,45 @@ class EncryptedBackupIT {
         others = directory.resolve("others");
         tool("age-keygen -o '%s'; age-keygen -o '%s'".formatted(identity, others));
         var recipient = tool("age-keygen -y '%s'".formatted(identity)).strip();
-        var file = Files.writeString(directory.resolve("sealed.yaml"), specification(recipient));
-        quorate.succeed("cluster", "create", "sealed", "-f", file.toString());
-        cluster = quorate.cluster("sealed", "3.6.16");
+        var file = Files.writeString(directory.resolve("encrypted.yaml"), spec(recipient));
+        quorate.succeed("cluster", "create", "encrypted", "-f", file.toString());
+        cluster = quorate.cluster("encrypted", "3.6.16");
         new Etcdctl(cluster.programs(), cluster.tls())
                 .run(cluster.endpoints().getFirst(), "", "put", "name", "a secret value");
     }
 
     @Test
-    void ageReadsWhatWeWroteAndWeRestoreItWithTheIdentityAlone() throws Exception {
-        var backup = quorate.run("backup", "now", "-c", "sealed", "-o", "json").expect(0).json();
-        var place = Path.of(backup.path("location").asString().substring("file://".length()));
+    void ageDecryptsBackupAndRestoreRequiresIdentity() throws Exception {
+        var backup = quorate.run("backup", "now", "-c", "encrypted", "-o", "json").expect(0).json();
+        var folder = Path.of(backup.path("location").asString().substring("file://".length()));
         var plain = directory.resolve("plain.db");
         tool(
                 "age -d -i '%s' '%s' | zstd -d -q -o '%s'"
-                        .formatted(identity, place.resolve("data.zst.age"), plain));
+                        .formatted(identity, folder.resolve("data.zst.age"), plain));
         assertThat(Files.size(plain)).isEqualTo(backup.path("rawBytes").asLong());
         assertThat(tool("sha256sum '%s'".formatted(plain)))
                 .startsWith(backup.path("sha256").asString());
 
-        quorate.succeed("backup", "verify", "-c", "sealed");
-        quorate.succeed("backup", "verify", "-c", "sealed", "--identity", identity.toString());
+        quorate.succeed("backup", "verify", "-c", "encrypted");
+        quorate.succeed("backup", "verify", "-c", "encrypted", "--identity", identity.toString());
         restore().expectRefusal(12, "--identity");
         restore("--identity", others.toString()).expectRefusal(12, "--identity");
         assertThat(quorate.memberProcesses()).hasSize(1);
 
         restore("--identity", identity.toString()).expect(0);
-        var restored = quorate.cluster("opened", "3.6.16");
+        var restored = quorate.cluster("restored", "3.6.16");
         assertThat(restored.etcdctl(restored.endpoints().getFirst(), "get", "name"))
                 .contains("a secret value");
 
-        var own = quorate.run("backup", "now", "-c", "opened", "-o", "json").expect(0).json();
-        var ownPlace = Path.of(own.path("location").asString().substring("file://".length()));
-        assertThat(ownPlace.resolve("data.zst.age")).exists();
+        var own = quorate.run("backup", "now", "-c", "restored", "-o", "json").expect(0).json();
+        var ownFolder = Path.of(own.path("location").asString().substring("file://".length()));
+        assertThat(ownFolder.resolve("data.zst.age")).exists();
     }
 
     @Test
-    void aReaderOfTheFormatsPageBringsItBackWithTheToolsThatItNames() throws Exception {
-        var backup = quorate.run("backup", "now", "-c", "sealed", "-o", "json").expect(0).json();
-        var place = Path.of(backup.path("location").asString().substring("file://".length()));
+    void documentedManualRestoreWorks() throws Exception {
+        var backup = quorate.run("backup", "now", "-c", "encrypted", "-o", "json").expect(0).json();
+        var folder = Path.of(backup.path("location").asString().substring("file://".length()));
         var peer = "http://127.0.0.1:" + Ports.free();
         var client = "http://127.0.0.1:" + Ports.free();
         var data = directory.resolve("by-hand");
@@ -91,7 +91,7 @@ class EncryptedBackupIT {
                         .replace("sha256sum data.zst  ", "sha256sum data.zst.age  ");
         var copy = Files.createDirectory(directory.resolve("copy"));
         for (var name : List.of("manifest.json", "data.zst.age")) {
-            Files.copy(place.resolve(name), copy.resolve(name));
+            Files.copy(folder.resolve(name), copy.resolve(name));
         }
 
         var printed =
@@ -127,34 +127,36 @@ class EncryptedBackupIT {
     private static Path repository() {
         var at = Path.of("").toAbsolutePath();
         while (!Files.exists(at.resolve("docs/formats.md"))) {
-            at = Objects.requireNonNull(at.getParent(), "docs/formats.md is nowhere above");
+            at =
+                    Objects.requireNonNull(
+                            at.getParent(), "no parent directory contains docs/formats.md");
         }
         return at;
     }
 
-    private CommandRun restore(String... further) throws Exception {
+    private CommandRun restore(String... extra) throws Exception {
         var arguments =
                 new ArrayList<>(
                         List.of(
                                 "restore",
                                 "run",
                                 "-c",
-                                "sealed",
+                                "encrypted",
                                 "--latest",
                                 "--as",
-                                "opened",
+                                "restored",
                                 "--local",
                                 "1",
                                 "--yes"));
-        arguments.addAll(List.of(further));
+        arguments.addAll(List.of(extra));
         return quorate.run(arguments.toArray(String[]::new));
     }
 
-    private String specification(String recipient) throws IOException {
+    private String spec(String recipient) throws IOException {
         return """
         apiVersion: quorate.dev/v1
         kind: EtcdCluster
-        metadata: {name: sealed}
+        metadata: {name: encrypted}
         spec:
           version: 3.6.16
           members: 1
@@ -166,7 +168,7 @@ class EncryptedBackupIT {
                 .formatted(
                         Ports.free(),
                         Ports.free(),
-                        quorate.home().resolve("data").resolve("sealed").resolve("local-1"),
+                        quorate.home().resolve("data").resolve("encrypted").resolve("local-1"),
                         recipient);
     }
 

@@ -27,24 +27,24 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
-/// Measures the snapshot engine by itself, in processor seconds, which are steadier than wall time:
-/// `EngineBench DIRECTORY SEED.db [ETCDUTL MEBIBYTES EVENTS]`. The seed is a snapshot of any
-/// member; what is measured is made from it in the directory, once. The peer of a verification is
-/// etcd's own `etcdutl snapshot status` on the same file in the same round; `-` leaves it out. How
-/// fast SHA-256 is alone says what a verification can come to on this machine.
+/// Measures the snapshot engine in CPU seconds, which vary less than wall time: `EngineBench
+/// DIRECTORY SEED.db [ETCDUTL MEBIBYTES EVENTS]`. The test files are generated once from the seed,
+/// which can be any snapshot. Each verification is compared with `etcdutl snapshot status` on the
+/// same file in the same round, unless ETCDUTL is `-`. SHA-256 throughput is the upper bound for
+/// verification on this machine.
 ///
-/// The base is that of the peers' figures: objects of 4 KiB, each put once, then pods of 256 bytes;
-/// events are puts of the same pods. Another file has nothing but small values.
+/// The base file is the data set of the published comparison: 4 KiB objects written once, followed
+/// by 256-byte pods. The events update those pods. A second file has only small values.
 final class EngineBench {
     private static final int LARGE_BYTES = 4096;
     private static final int SMALL_BYTES = 256;
     private static final int PODS = 20_000;
     private static final int MANY_PODS = 400_000;
 
-    /// What a key and its place in the file take beside the value.
-    private static final int AROUND_BYTES = 150;
+    /// The overhead per value in the file, including its key.
+    private static final int OVERHEAD_BYTES = 150;
 
-    /// The first of them warms up, and is left out of the medians.
+    /// The first round is a warm-up and is excluded from the medians.
     private static final int ROUNDS = 4;
 
     private static final int CHUNK_BYTES = 64 * 1024;
@@ -67,13 +67,12 @@ final class EngineBench {
         this.etcdutl = etcdutl;
     }
 
-    /// Measured work.
     private interface Work {
         void run() throws IOException, InterruptedException;
     }
 
-    /// @param bytes that were gone through
-    private record Cost(double processor, double wall, long bytes) {}
+    /// @param bytes the number of bytes processed
+    private record Cost(double cpu, double wall, long bytes) {}
 
     public static void main(String[] arguments) throws Exception {
         var bench =
@@ -82,7 +81,7 @@ final class EngineBench {
         long events = arguments.length > 4 ? Long.parseLong(arguments[4]) : 500_000;
         var seed = Path.of(arguments[1]);
         long objects = Math.max(1, (mebibytes * MEBIBYTE - PODS * 400L) / (LARGE_BYTES + 120));
-        long pods = mebibytes * MEBIBYTE / (SMALL_BYTES + AROUND_BYTES);
+        long pods = mebibytes * MEBIBYTE / (SMALL_BYTES + OVERHEAD_BYTES);
         var base = bench.file(seed, "bench-base-%d.db".formatted(mebibytes), objects, PODS, PODS);
         var small = bench.file(seed, "bench-small-%d.db".formatted(mebibytes), 0, pods, MANY_PODS);
         for (int round = 0; round < ROUNDS; round++) {
@@ -145,9 +144,9 @@ final class EngineBench {
                             .events(new Puts(base.revision() - PODS, PODS, events))
                             .upTo(revision);
             measure("rebuild with events", size, () -> plan.writeTo(target));
-            verify("verify what was rebuilt", target);
+            verify("verify a rebuilt file", target);
             Files.delete(target);
-            measure("the same, compacted", size, () -> plan.compactedAt(revision).writeTo(target));
+            measure("rebuild and compact", size, () -> plan.compactedAt(revision).writeTo(target));
             verify("verify a compacted file", target);
             Files.delete(target);
         }
@@ -163,18 +162,18 @@ final class EngineBench {
     private void measure(String what, long bytes, Work work)
             throws IOException, InterruptedException {
         var system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
-        long processor = system.getProcessCpuTime();
+        long cpu = system.getProcessCpuTime();
         long began = System.nanoTime();
         work.run();
         add(
                 what,
                 new Cost(
-                        (system.getProcessCpuTime() - processor) / SECOND_NANOS,
+                        (system.getProcessCpuTime() - cpu) / SECOND_NANOS,
                         (System.nanoTime() - began) / SECOND_NANOS,
                         bytes));
     }
 
-    /// The shell knows what a child took that is gone.
+    /// Times etcdutl through the shell, which can report the CPU time of a child that has exited.
     private void peer(String what, Path file) throws IOException, InterruptedException {
         if (etcdutl.equals("-")) {
             return;
@@ -191,11 +190,11 @@ final class EngineBench {
                                 file.toString())
                         .redirectErrorStream(true)
                         .start();
-        var told = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (process.waitFor() != 0) {
             throw new IllegalStateException("etcdutl snapshot status failed on " + file);
         }
-        var times = told.strip().split(" ", -1);
+        var times = output.strip().split(" ", -1);
         add(
                 peerOf(what),
                 new Cost(
@@ -221,9 +220,9 @@ final class EngineBench {
             if (what.endsWith(peerOf(""))) {
                 continue;
             }
-            double ours = median(what, Cost::processor);
+            double ours = median(what, Cost::cpu);
             var hasPeer = costs.containsKey(peerOf(what));
-            double theirs = hasPeer ? median(peerOf(what), Cost::processor) : 0;
+            double theirs = hasPeer ? median(peerOf(what), Cost::cpu) : 0;
             System.out.printf(
                     Locale.ROOT,
                     "%-28s %10.2f %10.2f %10.2f %12s %10s  %s%n",
@@ -252,8 +251,8 @@ final class EngineBench {
         return sorted[sorted.length / 2];
     }
 
-    /// Puts, one a revision, made as they are asked for: up to a revision each of an object of its
-    /// own, after it of the pods in turn.
+    /// Generates one put per revision on demand: a new object for each revision up to `lastObject`,
+    /// then the pods round-robin.
     private record Puts(long lastObject, long pods, long count) implements EventSource {
         @Override
         public Cursor after(long revision) {

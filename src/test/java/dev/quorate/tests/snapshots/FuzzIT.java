@@ -22,8 +22,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 
-/// Bytes that nobody thought of, for as long as `-Dfuzz.seconds` says, for the two readers side by
-/// side. Readers with a bug in them show that bugs are found.
+/// Fuzzes the snapshot and segment readers in parallel for `-Dfuzz.seconds`. Readers with planted
+/// bugs confirm that the fuzzer finds bugs.
 @Tag("full")
 final class FuzzIT {
     private static final Duration TIME = Duration.ofSeconds(Long.getLong("fuzz.seconds", 60));
@@ -44,9 +44,9 @@ final class FuzzIT {
     }
 
     private static void start(Class<?> target, Seeds seeds, Duration time) throws IOException {
-        var place = Files.createDirectory(directory.resolve(target.getSimpleName()));
-        seeds.writeTo(Files.createDirectory(place.resolve("corpus")));
-        RUNNING.put(target, Fuzzer.start(target, place, time));
+        var workDirectory = Files.createDirectory(directory.resolve(target.getSimpleName()));
+        seeds.writeTo(Files.createDirectory(workDirectory.resolve("corpus")));
+        RUNNING.put(target, Fuzzer.start(target, workDirectory, time));
     }
 
     private static Fuzzer.Outcome outcome(Class<?> target) throws Exception {
@@ -54,32 +54,32 @@ final class FuzzIT {
     }
 
     @Test
-    void theReaderOfSnapshotsAnswersWhateverTheBytesAre() throws Exception {
-        expectNothing(ReaderFuzz.class);
+    void snapshotReaderHandlesArbitraryInput() throws Exception {
+        expectNoFindings(ReaderFuzz.class);
     }
 
     @Test
-    void theReaderOfSegmentsAnswersWhateverTheBytesAre() throws Exception {
-        expectNothing(SegmentFuzz.class);
+    void segmentReaderHandlesArbitraryInput() throws Exception {
+        expectNoFindings(SegmentFuzz.class);
     }
 
-    private static void expectNothing(Class<?> target) throws Exception {
+    private static void expectNoFindings(Class<?> target) throws Exception {
         var outcome = outcome(target);
 
         assertThat(outcome.exitCode()).as(outcome.output()).isZero();
         System.out.printf(
                 "fuzzed %s: %,d inputs in %s%n", target.getSimpleName(), outcome.runs(), TIME);
-        // Many more than it began with; how many more depends on what else the machine does.
+        // Far more than the seed corpus. The exact number depends on the machine's load.
         assertThat(outcome.runs()).isGreaterThan(100);
     }
 
     @Test
-    void aReaderOfSnapshotsThatTrustsACountIsFound() throws Exception {
+    void findsUncheckedCountInSnapshotReader() throws Exception {
         expectFound(TrustingReader.class, ReaderFuzz::writeSeeds, "IndexOutOfBoundsException");
     }
 
     @Test
-    void aReaderOfSegmentsThatTrustsALengthIsFound() throws Exception {
+    void findsUncheckedLengthInSegmentReader() throws Exception {
         expectFound(
                 TrustingSegmentReader.class, SegmentFuzz::writeSeeds, "BufferUnderflowException");
     }
@@ -92,7 +92,7 @@ final class FuzzIT {
         assertThat(outcome.output()).contains(what);
     }
 
-    /// Walks the elements of a page as far as the page itself says that there are some.
+    /// Reads the elements of a page without checking the element count.
     public static final class TrustingReader {
         private static final int PAGE_BYTES = 1024;
         private static final int COUNT_AT = 10;
@@ -114,7 +114,7 @@ final class FuzzIT {
         }
     }
 
-    /// Takes from the body of a segment as many bytes for a change as the change itself says.
+    /// Reads a change from a segment body without checking its length against the remaining bytes.
     public static final class TrustingSegmentReader {
         private static final int CHANGE_AT = 1 + Long.BYTES;
         private static final byte REVISION = 1;

@@ -29,8 +29,8 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.StreamSupport;
 
-/// `backup now` killed with SIGKILL at random moments of each of its stages. What was killed is no
-/// backup, the next one is whole, and what is left over is known and goes.
+/// Kills `backup now` with SIGKILL at random points in each stage. Checks that no partial backup is
+/// listed, the next backup is complete, and leftover files are reported and removed.
 @Tag("full")
 class KilledBackupIT {
     private static final long SEED = 20_261_103;
@@ -39,7 +39,7 @@ class KilledBackupIT {
     private static final int VALUE_BYTES = 1 << 20;
     private static final Duration DEADLINE = Duration.ofSeconds(30);
 
-    /// After a day nobody can be at work any more on what was left.
+    /// Leftover files count as abandoned after one day.
     private static final Duration ABANDONED = Duration.ofHours(25);
 
     @RegisterExtension
@@ -52,7 +52,7 @@ class KilledBackupIT {
     @TempDir private static Path root;
     private static ManagedCluster cluster;
 
-    /// What a backup is at when it is killed, as far as it can be seen from outside.
+    /// The externally visible stage in which a backup is killed.
     private enum Stage {
         STREAMING,
         STORING,
@@ -73,24 +73,24 @@ class KilledBackupIT {
     }
 
     @Test
-    void aKilledBackupToADirectoryIsNoneAndTheNextIsWhole() throws Exception {
+    void recoversFromKilledBackupToDirectory() throws Exception {
         var directory = Files.createDirectory(root.resolve("directory"));
         var killed =
-                new Killed(
+                new Scenario(
                         new StoreTree(directory), List.of("--store", directory.toUri().toString()));
         killed.rounds();
-        killed.leavesNothingForLong();
+        killed.expectLeftoversRemoved();
     }
 
     @Test
-    void aKilledBackupToAnS3ServerIsNoneAndTheNextIsWhole() throws Exception {
+    void recoversFromKilledBackupToS3() throws Exception {
         var directory = Files.createDirectory(root.resolve("s3"));
         try (var server = S3Server.start(directory)) {
             server.createBucket("backups");
             System.setProperty("aws.accessKeyId", S3Server.ACCESS_KEY_ID);
             System.setProperty("aws.secretAccessKey", S3Server.SECRET_ACCESS_KEY);
             var killed =
-                    new Killed(
+                    new Scenario(
                             new StoreTree(directory.resolve("data")),
                             List.of(
                                     "--store",
@@ -104,15 +104,15 @@ class KilledBackupIT {
         }
     }
 
-    /// One store and what is known of it.
-    private static final class Killed {
+    /// Kills backups to one store and tracks the backups that completed.
+    private static final class Scenario {
         private final StoreTree tree;
         private final List<String> options;
         private final List<String> whole = new ArrayList<>();
         private final Random random = new Random(SEED);
-        private final InProcessCli again = new InProcessCli(QUORATE.home());
+        private final InProcessCli inProcess = new InProcessCli(QUORATE.home());
 
-        Killed(StoreTree tree, List<String> options) {
+        Scenario(StoreTree tree, List<String> options) {
             this.tree = tree;
             this.options = options;
         }
@@ -122,16 +122,16 @@ class KilledBackupIT {
                 for (var stage : Stage.values()) {
                     var progress = random.nextDouble(0.01, 0.95);
                     killAt(stage, (long) (progress * VALUES * VALUE_BYTES));
-                    expectOnlyWholeOnes();
+                    expectOnlyCompleteBackups();
                     whole.add(
                             quorate("backup", "now", "-c", "source", "-o", "json")
                                     .path("id")
                                     .asString());
-                    expectOnlyWholeOnes();
+                    expectOnlyCompleteBackups();
                     assertThat(scratch()).as("killed while %s", stage).isEmpty();
                 }
             }
-            expectAllSound();
+            expectAllVerified();
         }
 
         private void killAt(Stage stage, long bytes) throws Exception {
@@ -149,8 +149,8 @@ class KilledBackupIT {
             assertThat(reached).as("killed while %s at %d bytes", stage, bytes).isTrue();
         }
 
-        private void expectOnlyWholeOnes() throws Exception {
-            var listed = again.succeed(command("backup", "list", "-c", "source", "-o", "json"));
+        private void expectOnlyCompleteBackups() throws Exception {
+            var listed = inProcess.succeed(command("backup", "list", "-c", "source", "-o", "json"));
             assertThat(ids(listed.json())).isEqualTo(whole);
             assertThat(tree.whole()).hasSameSizeAs(whole);
             var orphans = tree.orphans().size();
@@ -163,7 +163,7 @@ class KilledBackupIT {
             }
         }
 
-        private void expectAllSound() throws Exception {
+        private void expectAllVerified() throws Exception {
             var verified = quorate("backup", "verify", "--all", "-c", "source", "-o", "json");
             assertThat(ids(verified)).containsExactlyInAnyOrderElementsOf(whole);
             assertThat(verified.path("items"))
@@ -172,21 +172,21 @@ class KilledBackupIT {
                             assertThat(item.path("level").asString()).isEqualTo("structure"));
         }
 
-        /// When what was left over is a day old, the next backup sweeps what never got a name, and
-        /// retention takes what never got a manifest.
-        void leavesNothingForLong() throws Exception {
+        /// Checks that after one day the next backup removes partial files, and pruning removes
+        /// data without a manifest.
+        void expectLeftoversRemoved() throws Exception {
             assertThat(tree.orphans()).isNotEmpty();
             assertThat(partials()).isNotEmpty();
             for (var file : tree.files()) {
                 Files.setLastModifiedTime(file, FileTime.from(Instant.now().minus(ABANDONED)));
             }
             whole.add(quorate("backup", "now", "-c", "source", "-o", "json").path("id").asString());
-            again.succeed(command("backup", "prune", "-c", "source", "--keep", "100", "--yes"));
+            inProcess.succeed(command("backup", "prune", "-c", "source", "--keep", "100", "--yes"));
 
             assertThat(partials()).isEmpty();
             assertThat(tree.orphans()).isEmpty();
-            expectOnlyWholeOnes();
-            expectAllSound();
+            expectOnlyCompleteBackups();
+            expectAllVerified();
         }
 
         private List<Path> partials() throws IOException {
@@ -196,7 +196,7 @@ class KilledBackupIT {
         }
 
         private JsonNode quorate(String... arguments) throws Exception {
-            return again.succeed(command(arguments)).json();
+            return inProcess.succeed(command(arguments)).json();
         }
 
         private String[] command(String... arguments) {

@@ -28,7 +28,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 
-/// A database eight times as large as the memory that its backup and its restore may use.
+/// Backs up and restores a database that is eight times the size of the heap.
 @Tag("full")
 class LargeDatabaseIT {
     private static final int VALUES = 2_048;
@@ -38,7 +38,7 @@ class LargeDatabaseIT {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final Duration COMMAND_DEADLINE = Duration.ofMinutes(30);
 
-    /// The collector tells at its start how much it may take.
+    /// The GC log shows the maximum heap size at startup.
     @RegisterExtension
     private static final Quorate QUORATE =
             Quorate.forTheClass(
@@ -49,13 +49,13 @@ class LargeDatabaseIT {
 
     @BeforeAll
     static void fill() throws Exception {
-        var file = Files.writeString(QUORATE.home().resolve("large.yaml"), specification());
+        var file = Files.writeString(QUORATE.home().resolve("large.yaml"), spec());
         QUORATE.succeed("cluster", "create", "large", "-f", file.toString());
         var cluster = QUORATE.cluster("large", "3.6.16");
         write(cluster);
     }
 
-    private static String specification() {
+    private static String spec() {
         return """
         apiVersion: quorate.dev/v1
         kind: EtcdCluster
@@ -73,7 +73,7 @@ class LargeDatabaseIT {
                         QUORATE.home().resolve("data").resolve("large").resolve("local-1"));
     }
 
-    /// Bytes that do not compress.
+    /// Writes incompressible values.
     private static void write(ManagedCluster cluster) throws Exception {
         try (var keys = KeyValueClient.of(cluster.endpoints(), cluster.tls(), DEADLINE);
                 var writers = Executors.newFixedThreadPool(WRITERS)) {
@@ -93,13 +93,13 @@ class LargeDatabaseIT {
     }
 
     @Test
-    void goesToADirectoryInAQuarterOfAGibibyte() throws Exception {
+    void backsUpToDirectoryWithSmallHeap() throws Exception {
         var store = Files.createDirectory(QUORATE.home().resolve("large-store"));
         backUp(List.of("--store", store.toUri().toString()));
     }
 
     @Test
-    void goesToAnS3ServerInAQuarterOfAGibibyte() throws Exception {
+    void backsUpToS3WithSmallHeap() throws Exception {
         try (var server = S3Server.start(Files.createDirectory(QUORATE.home().resolve("s3")))) {
             server.createBucket("large");
             backUp(
@@ -114,9 +114,9 @@ class LargeDatabaseIT {
         }
     }
 
-    /// The file is written anew from what was stored, with offsets that no 32 bits hold.
+    /// The restore rebuilds the file, whose offsets do not fit in a 32-bit integer.
     @Test
-    void comesBackAsAFileThatEtcdsOwnToolRestores() throws Exception {
+    void restoresToFileThatEtcdutlAccepts() throws Exception {
         var home = QUORATE.home();
         var store = List.of("--store", home.resolve("returning").toUri().toString());
         Files.createDirectory(home.resolve("returning"));
@@ -160,7 +160,7 @@ class LargeDatabaseIT {
             assertThat(served.verify(TrailerRule.OPTIONAL))
                     .isInstanceOfSatisfying(
                             SnapshotVerdict.Intact.class,
-                            sound -> assertThat(sound.report().keys()).isEqualTo(VALUES));
+                            intact -> assertThat(intact.report().keys()).isEqualTo(VALUES));
         }
     }
 

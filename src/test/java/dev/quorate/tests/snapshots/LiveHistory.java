@@ -33,14 +33,14 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeSet;
 
-/// What a seed makes of a member's store, watched from the beginning: snapshots taken on the way,
-/// every event, and at many revisions what the member itself read and answered there.
+/// Applies seeded random changes to a member and records every event, periodic snapshots, and the
+/// member's keyspace and HashKV at many revisions.
 final class LiveHistory {
 
-    /// @param keyValues the whole key space
+    /// @param keyValues the whole keyspace
     record Truth(long revision, List<KeyValue> keyValues) {}
 
-    /// @param compactRevision -1 when nothing was ever compacted
+    /// @param compactRevision -1 if the member was never compacted
     record Sample(long revision, long compactRevision, int hash) {}
 
     private static final Duration WATCH_DEADLINE = Duration.ofSeconds(30);
@@ -80,7 +80,7 @@ final class LiveHistory {
         for (int i = 1; i <= changes; i++) {
             history.change();
             if (i == changes / 2) {
-                history.changeMuch();
+                history.writeLargeRevision();
             }
             if (i % 8 == 0) {
                 history.sample();
@@ -113,7 +113,7 @@ final class LiveHistory {
         return samples;
     }
 
-    /// The time to live of each lease ever granted, in seconds.
+    /// Returns the TTL in seconds of every lease that was granted.
     Map<Long, Long> ttls() {
         return ttls;
     }
@@ -128,7 +128,7 @@ final class LiveHistory {
 
     private synchronized long watched() {
         if (failure != null) {
-            throw new IllegalStateException("the watch has ended", failure);
+            throw new IllegalStateException("the watch failed", failure);
         }
         return watched;
     }
@@ -184,15 +184,15 @@ final class LiveHistory {
     }
 
     private void delete(ByteString key, ByteString end) {
-        var answer =
+        var response =
                 member.kv()
                         .deleteRange(
                                 DeleteRangeRequest.newBuilder()
                                         .setKey(key)
                                         .setRangeEnd(end)
                                         .build());
-        revision = answer.getHeader().getRevision();
-        if (answer.getDeleted() > 0) {
+        revision = response.getHeader().getRevision();
+        if (response.getDeleted() > 0) {
             deleted = revision;
         }
     }
@@ -213,9 +213,9 @@ final class LiveHistory {
         revision = member.kv().txn(transaction.build()).getHeader().getRevision();
     }
 
-    /// More in one revision than gRPC takes in one message by itself. It is deleted at once: each
-    /// look at all that is alive would carry it.
-    private void changeMuch() {
+    /// Writes a revision that exceeds gRPC's default message size. The keys are deleted
+    /// immediately, so that they do not inflate every keyspace sample.
+    private void writeLargeRevision() {
         var value = ByteString.copyFrom(new byte[LARGE_VALUE_BYTES]);
         var transaction = TxnRequest.newBuilder();
         for (int i = 0; i < LARGE_VALUES; i++) {
@@ -231,7 +231,7 @@ final class LiveHistory {
 
     private void grant() {
         long ttl = TTL_SECONDS_MIN + random.nextInt(10_000);
-        // Clients may choose any: half of these are negative, which makes ten bytes of them.
+        // Clients can choose any ID. Half of these are negative, and encode to ten bytes.
         long id = random.nextInt(3) == 0 ? 0 : random.nextLong();
         var request = LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build();
         long granted = member.leases().leaseGrant(request).getID();
@@ -247,8 +247,8 @@ final class LiveHistory {
         }
     }
 
-    /// At the end no key is alive. What a member then answers while it compacts follows no rule, so
-    /// its compactions are brought to an end before.
+    /// Deletes all keys. Finishes compacting first, because a member without live keys gives
+    /// unpredictable responses during a compaction.
     private void deleteAll() {
         put(key(), 1, 0);
         compact(revision, true);
@@ -256,7 +256,7 @@ final class LiveHistory {
         sample();
     }
 
-    /// Compacts, often at a deletion, and takes a snapshot while that may still be going on.
+    /// Compacts, often at a deletion, and takes a snapshot while the compaction may be in progress.
     private void compactAndTakeBase(int number) throws IOException {
         boolean physical = random.nextInt(3) == 0;
         long at = random.nextBoolean() && deleted > compacted ? deleted : revision;
@@ -266,9 +266,9 @@ final class LiveHistory {
         bases.add(member.snapshot(directory.resolve("base-%d.db".formatted(number))));
     }
 
-    /// @param physical whether to wait until it is done
+    /// @param physical whether to wait for the compaction to finish
     private void compact(long at, boolean physical) {
-        // A compaction that overtakes a watch ends it.
+        // etcd cancels a watch that a compaction overtakes.
         awaitWatched();
         member.kv()
                 .compact(
@@ -283,10 +283,10 @@ final class LiveHistory {
         var all = member.all(0);
         truths.add(new Truth(all.getHeader().getRevision(), all.getKvsList()));
         try {
-            var answer = member.hashKv(revision);
-            samples.add(new Sample(revision, answer.getCompactRevision(), answer.getHash()));
+            var response = member.hashKv(revision);
+            samples.add(new Sample(revision, response.getCompactRevision(), response.getHash()));
         } catch (StatusRuntimeException e) {
-            // Early versions do not answer at the compact revision itself.
+            // Older versions reject HashKV at the compact revision.
             if (revision != compacted) {
                 throw e;
             }
@@ -333,7 +333,7 @@ final class LiveHistory {
 
         @Override
         public void onCompleted() {
-            fail(new IllegalStateException("etcd ended it"));
+            fail(new IllegalStateException("etcd closed the watch"));
         }
     }
 }

@@ -43,7 +43,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// A member without TLS, on its own, spoken to over bare stubs.
+/// A single etcd member without TLS, accessed through raw gRPC stubs.
 final class PlainMember implements AutoCloseable {
 
     private static final Duration READY_DEADLINE = Duration.ofSeconds(60);
@@ -66,13 +66,13 @@ final class PlainMember implements AutoCloseable {
     private @Nullable Process process;
     private @Nullable ClientInterceptor token;
 
-    /// @param directory an existing one, for data and log
+    /// @param directory an existing directory for the data and the log
     private PlainMember(EtcdTestBinaries programs, Path directory) {
         this.programs = programs;
         this.directory = directory;
     }
 
-    /// A new member with nothing in it.
+    /// Starts an empty member.
     static PlainMember create(EtcdTestBinaries programs, Path directory, String... flags)
             throws IOException {
         var member = new PlainMember(programs, Files.createDirectories(directory));
@@ -80,7 +80,8 @@ final class PlainMember implements AutoCloseable {
         return member;
     }
 
-    /// A member made from a snapshot by the official tool of its version, hash check and all.
+    /// Restores a snapshot with that version's etcd tool, including its hash check, and starts the
+    /// member.
     static PlainMember restore(
             EtcdTestBinaries programs, Path directory, Path snapshot, String... toolFlags)
             throws IOException, InterruptedException {
@@ -102,9 +103,9 @@ final class PlainMember implements AutoCloseable {
         return member;
     }
 
-    /// What the official tool says of a snapshot, as JSON.
+    /// Returns the JSON output of `snapshot status`.
     ///
-    /// @param directory for its log
+    /// @param directory the directory for the tool's log
     static String status(EtcdTestBinaries programs, Path directory, Path snapshot)
             throws IOException, InterruptedException {
         return run(
@@ -122,7 +123,7 @@ final class PlainMember implements AutoCloseable {
         return (Files.exists(tool) ? tool : programs.etcdctl()).toString();
     }
 
-    /// Runs a tool and returns what it printed.
+    /// Runs a tool and returns its output.
     private static String run(List<String> command, Path directory)
             throws IOException, InterruptedException {
         var output = directory.resolve("tool.log");
@@ -154,29 +155,29 @@ final class PlainMember implements AutoCloseable {
                                 "--logger=zap"));
         command.addAll(flags);
         if (!programs.version().startsWith("3.4")) {
-            // No test here cuts the power.
+            // These tests do not simulate power loss.
             command.add("--unsafe-no-fsync");
         }
         var builder = new ProcessBuilder(command).redirectErrorStream(true);
         Runtime.getRuntime().addShutdownHook(atExit);
         process = builder.redirectOutput(log().toFile()).start();
-        await("etcd, whose log is " + log())
+        await("etcd to start (log: " + log() + ")" + log())
                 .atMost(READY_DEADLINE)
                 .pollInterval(Duration.ofMillis(20))
                 .pollDelay(Duration.ZERO)
                 .pollInSameThread()
-                .until(this::serves);
+                .until(this::isReady);
     }
 
-    private boolean serves() throws IOException {
+    private boolean isReady() throws IOException {
         if (process == null || !process.isAlive()) {
-            throw new IllegalStateException("etcd has ended: " + Files.readString(log()));
+            throw new IllegalStateException("etcd exited: " + Files.readString(log()));
         }
         try {
             kv().range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("ready")).build());
             return true;
         } catch (StatusRuntimeException e) {
-            // With authentication on it serves, but not us.
+            // With authentication enabled, this rejection shows that the member is ready.
             return String.valueOf(e.getMessage()).contains("user name is empty");
         }
     }
@@ -193,7 +194,7 @@ final class PlainMember implements AutoCloseable {
         return with(LeaseGrpc.newBlockingStub(channel));
     }
 
-    /// The whole key space at a revision; 0 for the newest.
+    /// Returns the whole keyspace at a revision, or at the latest revision for 0.
     RangeResponse all(long revision) {
         return kv().range(
                         RangeRequest.newBuilder()
@@ -243,7 +244,7 @@ final class PlainMember implements AutoCloseable {
     }
 
     void authenticate() {
-        var answer =
+        var response =
                 AuthGrpc.newBlockingStub(channel)
                         .authenticate(
                                 AuthenticateRequest.newBuilder()
@@ -251,7 +252,8 @@ final class PlainMember implements AutoCloseable {
                                         .setPassword(ROOT)
                                         .build());
         var metadata = new Metadata();
-        metadata.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), answer.getToken());
+        metadata.put(
+                Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), response.getToken());
         token = MetadataUtils.newAttachHeadersInterceptor(metadata);
     }
 

@@ -24,8 +24,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 
-/// Changes to a member that nobody else writes to, the same for the same seed: puts, overwrites,
-/// deletions of keys and of ranges, transactions of many, leases granted and revoked, compactions.
+/// Applies seeded random changes to a member that has no other writers: puts, key and range
+/// deletions, transactions, lease grants and revocations, and compactions.
 public final class RandomChanges implements AutoCloseable {
     private static final int KEYS = 60;
     private static final int VALUE_BYTES_MAX = 3_000;
@@ -62,17 +62,17 @@ public final class RandomChanges implements AutoCloseable {
         return new RandomChanges(new Random(seed), client);
     }
 
-    /// The revision of the last change.
+    /// Returns the revision of the last change.
     public long revision() {
         return revision;
     }
 
-    /// History up to here is gone; 0 when nothing was ever compacted.
+    /// Returns the compact revision, or 0 if the member was never compacted.
     public long compactRevision() {
         return compactRevision;
     }
 
-    /// Makes one more.
+    /// Applies one change.
     public void next() throws InterruptedException {
         switch (random.nextInt(20)) {
             case 0, 1, 2, 3, 4, 5, 6, 7 -> put();
@@ -85,7 +85,7 @@ public final class RandomChanges implements AutoCloseable {
     }
 
     private void put() throws InterruptedException {
-        revision = answer(keys.put(key(), value(), lease(random))).getHeader().getRevision();
+        revision = await(keys.put(key(), value(), lease(random))).getHeader().getRevision();
     }
 
     private PutOption lease(Random chosen) {
@@ -97,14 +97,14 @@ public final class RandomChanges implements AutoCloseable {
     }
 
     private void delete(ByteSequence key, DeleteOption option) throws InterruptedException {
-        var deleted = answer(keys.delete(key, option));
+        var deleted = await(keys.delete(key, option));
         revision = deleted.getHeader().getRevision();
         if (deleted.getDeleted() > 0) {
             lastTombstone = revision;
         }
     }
 
-    /// A few neighbours; now and then all that there is.
+    /// Deletes a few adjacent keys, or occasionally all keys.
     private void deleteRange() throws InterruptedException {
         var first = random.nextInt(KEYS);
         if (random.nextInt(6) == 0) {
@@ -115,7 +115,7 @@ public final class RandomChanges implements AutoCloseable {
         }
     }
 
-    /// Of keys that differ: etcd refuses to change one twice at one revision.
+    /// Uses distinct keys, because etcd rejects a transaction that changes a key twice.
     private void transaction() throws InterruptedException {
         var numbers = new ArrayList<>(IntStream.range(0, KEYS).boxed().toList());
         Collections.shuffle(numbers, random);
@@ -127,35 +127,35 @@ public final class RandomChanges implements AutoCloseable {
                                         ? Op.delete(key(number), DeleteOption.DEFAULT)
                                         : Op.put(key(number), value(), lease(random)))
                         .toArray(Op[]::new);
-        var done = answer(keys.txn().Then(operations).commit());
+        var done = await(keys.txn().Then(operations).commit());
         revision = done.getHeader().getRevision();
         if (done.getDeleteResponses().stream().anyMatch(deleted -> deleted.getDeleted() > 0)) {
             lastTombstone = revision;
         }
     }
 
-    /// To revoke one deletes the keys that hang on it.
+    /// Grants or revokes a lease. Revoking deletes the attached keys.
     private void lease() throws InterruptedException {
         if (leases.size() < LEASES_MAX && random.nextInt(3) > 0) {
-            leases.add(answer(client.getLeaseClient().grant(LEASE_SECONDS)).getID());
+            leases.add(await(client.getLeaseClient().grant(LEASE_SECONDS)).getID());
         } else if (!leases.isEmpty()) {
             var lease = leases.remove(random.nextInt(leases.size()));
             var before = revision;
-            revision = answer(client.getLeaseClient().revoke(lease)).getHeader().getRevision();
+            revision = await(client.getLeaseClient().revoke(lease)).getHeader().getRevision();
             if (revision > before) {
                 lastTombstone = revision;
             }
         }
     }
 
-    /// Every second one at the last tombstone, and it waits until what it drops is gone.
+    /// Compacts, half of the time at the last tombstone, and waits for the compaction to finish.
     private void compact() throws InterruptedException {
         var at =
                 lastTombstone > compactRevision && random.nextBoolean()
                         ? lastTombstone
                         : random.nextLong(compactRevision, revision + 1);
         if (at > compactRevision) {
-            answer(keys.compact(at, CompactOption.builder().withCompactPhysical(true).build()));
+            await(keys.compact(at, CompactOption.builder().withCompactPhysical(true).build()));
             compactRevision = at;
         }
     }
@@ -178,7 +178,7 @@ public final class RandomChanges implements AutoCloseable {
         return ByteSequence.from(text, StandardCharsets.UTF_8);
     }
 
-    private static <T> T answer(CompletableFuture<T> pending) throws InterruptedException {
+    private static <T> T await(CompletableFuture<T> pending) throws InterruptedException {
         try {
             return pending.get(DEADLINE_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException failed) {

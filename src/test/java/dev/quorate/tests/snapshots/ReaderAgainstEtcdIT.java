@@ -29,7 +29,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/// What the reader of snapshots says of a file, beside what the member that gave the file answers.
+/// Compares the snapshot reader's results with the responses of the member that provided the
+/// snapshot.
 class ReaderAgainstEtcdIT {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final long SEED = 20_261_124;
@@ -48,20 +49,20 @@ class ReaderAgainstEtcdIT {
 
     @ParameterizedTest
     @MethodSource("versions")
-    void saysWhatTheMemberSays(String version) throws Exception {
+    void matchesMember(String version) throws Exception {
         compare(version, CHANGES, SNAPSHOTS);
     }
 
     @Tag("full")
     @ParameterizedTest
     @MethodSource("versions")
-    void saysWhatTheMemberSaysOfALongHistory(String version) throws Exception {
+    void matchesMemberAfterLongHistory(String version) throws Exception {
         compare(version, CHANGES_FULL, SNAPSHOTS_FULL);
     }
 
-    /// A snapshot and what the member answered right after it had given it.
+    /// A snapshot and the member's state immediately after it was taken.
     ///
-    /// @param sample at the revision of the file
+    /// @param sample the HashKV at the snapshot's revision
     private record Saved(Path file, long revision, long keys, MemberHash sample) {}
 
     private void compare(String version, int changes, int snapshots) throws Exception {
@@ -80,7 +81,7 @@ class ReaderAgainstEtcdIT {
                         sample(version, etcd, member, random, choice, samples);
                     }
                     if (change % (changes / snapshots) == 0) {
-                        // HashKV of 3.4 refuses the compact revision itself.
+                        // etcd 3.4 rejects HashKV at the compact revision.
                         while (random.revision() == random.compactRevision()) {
                             random.next();
                         }
@@ -94,7 +95,7 @@ class ReaderAgainstEtcdIT {
         for (var each : saved) {
             expectEqual(each, samples);
         }
-        catchesEveryFlippedBit(saved.getLast().file());
+        expectBitFlipsDetected(saved.getLast().file());
     }
 
     private static void sample(
@@ -110,8 +111,8 @@ class ReaderAgainstEtcdIT {
             var revision = choice.nextLong(Math.max(least, 1), changes.revision() + 1);
             var sample = etcd.hash(member.endpoint(), revision, DEADLINE);
             if (revision > changes.compactRevision()) {
-                // At that very revision etcd from 3.5.5 on repeats what the compaction computed,
-                // under the compact revision that was there before.
+                // At the compact revision, etcd 3.5.5 and later return the hash that the compaction
+                // computed, with the previous compact revision.
                 assertThat(Math.max(sample.compactRevision(), 0))
                         .isEqualTo(changes.compactRevision());
             }
@@ -132,7 +133,7 @@ class ReaderAgainstEtcdIT {
 
     private static void expectEqual(Saved saved, List<MemberHash> samples) throws Exception {
         try (var snapshot = SnapshotFile.open(saved.file())) {
-            var report = sound(snapshot);
+            var report = verifiedReport(snapshot);
             assertThat(report.revision()).as("%s", saved).isEqualTo(saved.revision());
             assertThat(Math.max(report.compactRevision(), 0))
                     .as("%s", saved)
@@ -145,14 +146,14 @@ class ReaderAgainstEtcdIT {
         }
     }
 
-    private static SnapshotReport sound(SnapshotFile snapshot) throws Exception {
+    private static SnapshotReport verifiedReport(SnapshotFile snapshot) throws Exception {
         var verification = snapshot.verify(TrailerRule.REQUIRED);
         assertThat(verification).isInstanceOf(SnapshotVerdict.Intact.class);
         return ((SnapshotVerdict.Intact) verification).report();
     }
 
-    /// A sample can be compared when its revision is in the file and the file still has what the
-    /// member had then.
+    /// A sample is comparable if the file contains its revision and all the history that the member
+    /// had at that time.
     private static void expectHash(SnapshotFile snapshot, SnapshotReport report, MemberHash sample)
             throws Exception {
         var hash = snapshot.hashKv(sample.revision(), sample.compactRevision());
@@ -175,7 +176,7 @@ class ReaderAgainstEtcdIT {
         }
     }
 
-    private void catchesEveryFlippedBit(Path file) throws Exception {
+    private void expectBitFlipsDetected(Path file) throws Exception {
         var whole = Files.readAllBytes(file);
         var random = new Random(SEED);
         var damaged = directory.resolve("damaged.db");
@@ -185,13 +186,13 @@ class ReaderAgainstEtcdIT {
             whole[offset] ^= bit;
             Files.write(damaged, whole);
             whole[offset] ^= bit;
-            assertThat(isSound(damaged)).as("bit %d of byte %d", bit, offset).isFalse();
+            assertThat(isIntact(damaged)).as("bit %d of byte %d", bit, offset).isFalse();
         }
         Files.write(damaged, whole);
-        assertThat(isSound(damaged)).isTrue();
+        assertThat(isIntact(damaged)).isTrue();
     }
 
-    private static boolean isSound(Path file) throws IOException, InterruptedException {
+    private static boolean isIntact(Path file) throws IOException, InterruptedException {
         try (var snapshot = SnapshotFile.open(file)) {
             return snapshot.verify(TrailerRule.REQUIRED) instanceof SnapshotVerdict.Intact;
         } catch (SnapshotException unreadable) {

@@ -33,8 +33,8 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Random;
 
-/// A member's store, rebuilt at revisions that the seed chooses, restored by the official tool of
-/// the member's version, served, and compared with what the member itself said at that revision.
+/// Rebuilds a member's database at random revisions, restores it with that version's etcd tool,
+/// starts it, and compares it with the original member at the same revision.
 class RebuildIT {
     static final List<String> VERSIONS = EtcdTestBinaries.VERSIONS;
 
@@ -48,7 +48,7 @@ class RebuildIT {
 
     @ParameterizedTest
     @FieldSource("VERSIONS")
-    void servesEveryKeyValueAsItWas(String version, @TempDir Path root) throws Exception {
+    void restoredMemberMatchesOriginal(String version, @TempDir Path root) throws Exception {
         restoreAndCompare(version, 1 + EtcdTestBinaries.SUPPORTED.indexOf(version), root);
     }
 
@@ -60,15 +60,16 @@ class RebuildIT {
         "3.6.16, 11", "3.6.16, 12", "3.6.16, 13", "3.6.16, 14", "3.6.16, 15",
         "3.7.3, 11", "3.7.3, 12", "3.7.3, 13", "3.7.3, 14", "3.7.3, 15",
     })
-    void servesEveryKeyValueAsItWasFiftyTimes(String version, long seed, @TempDir Path root)
+    void restoredMemberMatchesOriginalForMoreSeeds(String version, long seed, @TempDir Path root)
             throws Exception {
         restoreAndCompare(version, seed, root);
     }
 
-    /// The official tool leaves the compaction to the member's first start; ours is done before.
+    /// etcdutl leaves the compaction to the member's first start. Quorate compacts during the
+    /// rebuild.
     @ParameterizedTest
     @FieldSource("VERSIONS_THAT_BUMP")
-    void bumpsAsTheOfficialToolDoes(String version, @TempDir Path root) throws Exception {
+    void bumpsRevisionLikeEtcdutl(String version, @TempDir Path root) throws Exception {
         var programs = EtcdTestBinaries.of(version);
         LiveHistory history;
         try (var member = PlainMember.create(programs, root.resolve("source"))) {
@@ -131,10 +132,10 @@ class RebuildIT {
                 long compacted = file.state().compactRevision();
                 var reachable =
                         history.truths().stream()
-                                .filter(truth -> truth.revision() >= compacted)
+                                .filter(expected -> expected.revision() >= compacted)
                                 .toList();
-                var truth = reachable.get(random.nextInt(reachable.size()));
-                var plan = plan(version, cycle, file, history, truth, random);
+                var expected = reachable.get(random.nextInt(reachable.size()));
+                var plan = plan(version, cycle, file, history, expected, random);
                 compared += compareHashes(plan, history);
 
                 var rebuilt = plan.writeTo(root.resolve("rebuilt-%d.db".formatted(cycle)));
@@ -145,7 +146,7 @@ class RebuildIT {
                                         + Integer.toUnsignedString(rebuilt.report().statusHash()));
                 var directory = root.resolve("restored-" + cycle);
                 try (var served = PlainMember.restore(programs, directory, rebuilt.file())) {
-                    compare(served, rebuilt, truth, history);
+                    compare(served, rebuilt, expected, history);
                 }
             }
         }
@@ -163,7 +164,7 @@ class RebuildIT {
             int cycle,
             SnapshotFile base,
             LiveHistory history,
-            Truth truth,
+            Truth expected,
             Random random)
             throws IOException {
         var rule = version.equals("3.4.23") ? TombstoneRule.DROPPED : TombstoneRule.KEPT;
@@ -171,15 +172,15 @@ class RebuildIT {
         var plan =
                 Rebuild.from(base)
                         .events(log(history.events()))
-                        .upTo(truth.revision())
+                        .upTo(expected.revision())
                         .tombstones(rule)
                         .leases(id -> OptionalLong.of(history.ttls().getOrDefault(id, 1L)), 60)
                         .pageBytes(PAGE_BYTES[random.nextInt(PAGE_BYTES.length)]);
         return switch (cycle % 4) {
             case 0 ->
                     plan.tombstones(rule)
-                            .compactedAt(random.nextLong(lowest, truth.revision() + 1));
-            case 1 -> plan.tombstones(rule).compactedAt(truth.revision());
+                            .compactedAt(random.nextLong(lowest, expected.revision() + 1));
+            case 1 -> plan.tombstones(rule).compactedAt(expected.revision());
             case 2 -> plan.bumpedBy(BUMP);
             default -> plan.withoutAlarms();
         };
@@ -211,7 +212,7 @@ class RebuildIT {
         };
     }
 
-    /// Holds the merged history against everything that the live member answered.
+    /// Compares the merged history with every HashKV sample from the original member.
     private static int compareHashes(Rebuild plan, LiveHistory history) throws Exception {
         int compared = 0;
         for (var sample : history.samples()) {
@@ -229,12 +230,12 @@ class RebuildIT {
     }
 
     private static void compare(
-            PlainMember served, RebuildResult rebuilt, Truth truth, LiveHistory history) {
+            PlainMember served, RebuildResult rebuilt, Truth expected, LiveHistory history) {
         if (rebuilt.report().state().authEnabled()) {
             served.authenticate();
         }
         var all = served.all(0);
-        assertThat(all.getKvsList()).isEqualTo(truth.keyValues());
+        assertThat(all.getKvsList()).isEqualTo(expected.keyValues());
         long revision = rebuilt.report().revision();
         assertThat(all.getHeader().getRevision()).isEqualTo(revision);
         var hash = served.hashKv(0);
@@ -246,7 +247,7 @@ class RebuildIT {
                 assertThat(served.keyValues(earlier.revision())).isEqualTo(earlier.keyValues());
             }
         }
-        truth.keyValues().stream()
+        expected.keyValues().stream()
                 .mapToLong(KeyValue::getLease)
                 .filter(lease -> lease != 0)
                 .distinct()

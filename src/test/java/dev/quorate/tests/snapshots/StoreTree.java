@@ -9,14 +9,14 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The files of a store, looked at from outside while somebody works in it.
+/// Inspects the files of a store while another process writes to it.
 ///
-/// @param root of a directory store, or of what an S3 server keeps
+/// @param root the root of a directory store, or the data directory of an S3 server
 record StoreTree(Path root) {
     private static final String MANIFEST = "manifest.json";
     private static final String DATA = "data.zst";
 
-    /// All that are there; one that goes meanwhile may be among them or not.
+    /// Lists all files. A file that is deleted concurrently may or may not be included.
     List<Path> files() throws IOException {
         var found = new ArrayList<Path>();
         Files.walkFileTree(
@@ -41,12 +41,12 @@ record StoreTree(Path root) {
         return found;
     }
 
-    /// How much is in there.
+    /// Returns the total size of the files.
     long bytes() throws IOException {
         return files().stream().mapToLong(file -> file.toFile().length()).sum();
     }
 
-    /// Data of backups without a manifest beside it.
+    /// Lists the data files without a manifest.
     List<Path> orphans() throws IOException {
         return files().stream()
                 .filter(file -> file.endsWith(DATA))
@@ -54,7 +54,7 @@ record StoreTree(Path root) {
                 .toList();
     }
 
-    /// Data of backups that have their manifest.
+    /// Lists the data files with a manifest.
     List<Path> whole() throws IOException {
         return files().stream()
                 .filter(file -> file.endsWith(DATA))

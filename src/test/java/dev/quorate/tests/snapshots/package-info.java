@@ -1,4 +1,4 @@
-/// Backups of real clusters, in directories and on an S3 server.
+/// End-to-end tests of snapshot backups to directories and S3.
 @NullMarked
 package dev.quorate.tests.snapshots;
 

@@ -35,11 +35,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// Everything that can be wrong with address and keys has its own message.
+/// Checks that each S3 address, credential and TLS problem has its own error message.
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class S3AccessIT {
-    private static final S3Keys RIGHT =
+    private static final S3Keys VALID_KEYS =
             new S3Keys(S3Server.ACCESS_KEY_ID, S3Server.SECRET_ACCESS_KEY);
 
     private final Path directory;
@@ -71,7 +71,7 @@ class S3AccessIT {
     }
 
     private static BackupStore open(URI endpoint, Optional<Path> caFile) {
-        return open(endpoint, "backups", RIGHT, caFile, true);
+        return open(endpoint, "backups", VALID_KEYS, caFile, true);
     }
 
     private static void assertFails(ThrowingCallable call, ErrorCode code, String... words) {
@@ -88,8 +88,8 @@ class S3AccessIT {
     }
 
     @Test
-    void tellsAWrongAccessKeyFromAWrongSecret() throws Exception {
-        var unknown = new S3Keys("nobody", S3Server.SECRET_ACCESS_KEY);
+    void distinguishesWrongAccessKeyFromWrongSecret() throws Exception {
+        var unknown = new S3Keys("unknown", S3Server.SECRET_ACCESS_KEY);
         var wrong = new S3Keys(S3Server.ACCESS_KEY_ID, "wrong");
 
         try (var store = open(server.endpoint(), "backups", unknown, Optional.empty(), true)) {
@@ -111,8 +111,8 @@ class S3AccessIT {
     }
 
     @Test
-    void namesABucketThatIsNotThere() throws Exception {
-        try (var store = open(server.endpoint(), "absent", RIGHT, Optional.empty(), true)) {
+    void reportsMissingBucket() throws Exception {
+        try (var store = open(server.endpoint(), "absent", VALID_KEYS, Optional.empty(), true)) {
             assertFails(() -> store.list(""), ErrorCode.STORE_BUCKET_MISSING, "no bucket absent");
             assertFails(
                     () -> store.find(new ObjectKey("a")), ErrorCode.STORE_BUCKET_MISSING, "absent");
@@ -124,7 +124,7 @@ class S3AccessIT {
     }
 
     @Test
-    void saysThatNoKeysWereFound() throws Exception {
+    void reportsMissingCredentials() throws Exception {
         var options =
                 new StoreAddress.Options(
                         Optional.of(server.endpoint()), Optional.empty(), true, Optional.empty());
@@ -147,17 +147,19 @@ class S3AccessIT {
     }
 
     @Test
-    void tellsARefusedConnectionFromAnUnknownHost() throws Exception {
-        var nobody = URI.create("http://127.0.0.1:" + unusedPort());
-        try (var store = open(nobody, Optional.empty())) {
+    void distinguishesRefusedConnectionFromUnknownHost() throws Exception {
+        var closedPort = URI.create("http://127.0.0.1:" + unusedPort());
+        try (var store = open(closedPort, Optional.empty())) {
             assertFails(
-                    () -> store.list(""), ErrorCode.STORE_CONNECTION_REFUSED, nobody.toString());
+                    () -> store.list(""),
+                    ErrorCode.STORE_CONNECTION_REFUSED,
+                    closedPort.toString());
         }
         var unknown = URI.create("http://store.invalid:9000");
         try (var store = open(unknown, Optional.empty())) {
             assertFails(() -> store.list(""), ErrorCode.STORE_HOST_UNKNOWN, "store.invalid");
         }
-        try (var store = open(unknown, "backups", RIGHT, Optional.empty(), false)) {
+        try (var store = open(unknown, "backups", VALID_KEYS, Optional.empty(), false)) {
             assertFails(() -> store.list(""), ErrorCode.STORE_HOST_UNKNOWN, "--s3-path-style");
         }
     }
@@ -169,7 +171,7 @@ class S3AccessIT {
     }
 
     @Test
-    void storesOverTlsWithTheAuthorityThatIsGiven() throws Exception {
+    void storesOverTlsWithCustomCa() throws Exception {
         try (var store = open(tls.endpoint(), Optional.of(certificate.pemFile()))) {
             var key = new ObjectKey("over/tls");
             store.put(key, ObjectSource.of(new byte[] {1, 2}), PutCondition.IF_ABSENT);
@@ -181,7 +183,7 @@ class S3AccessIT {
     }
 
     @Test
-    void refusesACertificateOfAnUnknownAuthorityOrAnotherName() throws Exception {
+    void rejectsUntrustedCertificateAndWrongHostName() throws Exception {
         try (var store = open(tls.endpoint(), Optional.empty())) {
             assertFails(() -> store.list(""), ErrorCode.STORE_TLS_UNTRUSTED, "--s3-ca");
         }
@@ -191,7 +193,7 @@ class S3AccessIT {
     }
 
     @Test
-    void tellsPlainAndTlsPortsApart() throws Exception {
+    void reportsTlsMismatchBetweenSchemeAndPort() throws Exception {
         var plainPort = URI.create("https://127.0.0.1:" + server.endpoint().getPort());
         try (var store = open(plainPort, Optional.empty())) {
             assertFails(() -> store.list(""), ErrorCode.STORE_TLS_MISSING, "does not use TLS");
@@ -206,7 +208,7 @@ class S3AccessIT {
     }
 
     @Test
-    void refusesACaFileThatIsNone() throws IOException {
+    void rejectsMissingOrInvalidCaFile() throws IOException {
         var notPem = Files.writeString(directory.resolve("not.pem"), "hello");
         var empty = Files.writeString(directory.resolve("empty.pem"), "");
 

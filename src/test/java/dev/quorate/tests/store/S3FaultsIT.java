@@ -44,8 +44,8 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 
-/// The store against a server that misbehaves. The server takes any signature, so that the proxy
-/// may change what was signed.
+/// Tests the S3 store against a faulty server. The server does not check signatures, so the proxy
+/// can modify requests.
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class S3FaultsIT {
@@ -54,7 +54,7 @@ class S3FaultsIT {
 
     private final S3Server server;
     private final FaultyProxy proxy;
-    private int places;
+    private int testNumber;
 
     S3FaultsIT(@TempDir Path directory) throws IOException {
         server = S3Server.startWithoutSignatures(directory);
@@ -69,8 +69,8 @@ class S3FaultsIT {
     }
 
     @BeforeEach
-    void beginsInOrder() {
-        places++;
+    void resetProxy() {
+        testNumber++;
         proxy.setBehavior(Action.Forward::new);
         proxy.clearRequests();
     }
@@ -97,7 +97,8 @@ class S3FaultsIT {
                         attempt,
                         call,
                         abandonedAfter);
-        return Stores.open(new StoreAddress.S3("backups", "place-" + places, options), settings);
+        return Stores.open(
+                new StoreAddress.S3("backups", "place-" + testNumber, options), settings);
     }
 
     private static byte[] read(BackupStore store, ObjectKey key) throws IOException {
@@ -110,7 +111,7 @@ class S3FaultsIT {
         return isWrite(request) && request.target().contains("prod/data");
     }
 
-    /// A put of a whole object, or the completion of one in parts.
+    /// Matches a single-part upload or the completion of a multipart upload.
     private static boolean isWrite(Request request) {
         return isCompletion(request)
                 || (request.method().equals("PUT") && !request.target().contains("partNumber="));
@@ -120,7 +121,7 @@ class S3FaultsIT {
         return request.method().equals("POST") && request.target().contains("uploadId=");
     }
 
-    private void misbehave(int times, Predicate<Request> when, FaultyProxy.Behavior how) {
+    private void injectFault(int times, Predicate<Request> when, FaultyProxy.Behavior how) {
         var left = new AtomicInteger(times);
         proxy.setBehavior(request ->
                 when.test(request) && left.getAndDecrement() > 0
@@ -141,12 +142,12 @@ class S3FaultsIT {
                         });
     }
 
-    /// The write succeeded, its answer was lost, the client repeats it and meets its own object.
+    /// The write succeeds but its response is lost, so the retry finds the client's own object.
     @ParameterizedTest
     @ValueSource(ints = {1000, SEVERAL_PARTS})
-    void takesItsOwnSuccessForASuccessWhenTheAnswerWasLost(int length) throws Exception {
+    void recognizesOwnWriteAfterLostResponse(int length) throws Exception {
         try (var store = open()) {
-            misbehave(1, S3FaultsIT::isWriteOfData, Action.DropResponse::new);
+            injectFault(1, S3FaultsIT::isWriteOfData, Action.DropResponse::new);
             var bytes = Sample.bytes(1, length);
 
             var result = store.put(KEY, ObjectSource.of(bytes), PutCondition.IF_ABSENT);
@@ -159,10 +160,10 @@ class S3FaultsIT {
     }
 
     @Test
-    void stillSeesAnothersObjectWhenTheAnswerWasLost() throws Exception {
+    void detectsExistingObjectAfterLostResponse() throws Exception {
         try (var store = open()) {
             store.put(KEY, ObjectSource.of(new byte[] {1}), PutCondition.IF_ABSENT);
-            misbehave(1, S3FaultsIT::isWriteOfData, Action.DropResponse::new);
+            injectFault(1, S3FaultsIT::isWriteOfData, Action.DropResponse::new);
 
             var result = store.put(KEY, ObjectSource.of(new byte[] {2}), PutCondition.IF_ABSENT);
 
@@ -172,11 +173,11 @@ class S3FaultsIT {
     }
 
     @Test
-    void resumesADownloadThatEndsTooEarly() throws Exception {
+    void resumesTruncatedDownload() throws Exception {
         try (var store = open()) {
             var bytes = Sample.bytes(1, 300_000);
             store.put(KEY, ObjectSource.of(bytes), PutCondition.ALWAYS);
-            misbehave(
+            injectFault(
                     2,
                     request -> request.method().equals("GET") && !request.target().contains("list"),
                     request -> new Action.Truncate(request, 70_000));
@@ -187,10 +188,10 @@ class S3FaultsIT {
     }
 
     @Test
-    void givesUpADownloadThatNeverGoesOn() throws Exception {
+    void failsDownloadThatMakesNoProgress() throws Exception {
         try (var store = open()) {
             store.put(KEY, ObjectSource.of(Sample.bytes(1, 300_000)), PutCondition.ALWAYS);
-            misbehave(
+            injectFault(
                     Integer.MAX_VALUE,
                     request -> request.method().equals("GET") && !request.target().contains("list"),
                     request -> new Action.Truncate(request, 0));
@@ -200,9 +201,9 @@ class S3FaultsIT {
     }
 
     @Test
-    void waitsForABusyServer() throws Exception {
+    void retriesWhenServerIsBusy() throws Exception {
         try (var store = open()) {
-            misbehave(2, S3FaultsIT::isWriteOfData, _ -> new Action.Answer(503, "SlowDown"));
+            injectFault(2, S3FaultsIT::isWriteOfData, _ -> new Action.Answer(503, "SlowDown"));
 
             assertThat(store.put(KEY, ObjectSource.of(new byte[] {1}), PutCondition.ALWAYS))
                     .isInstanceOf(PutResult.Stored.class);
@@ -210,7 +211,7 @@ class S3FaultsIT {
     }
 
     @Test
-    void saysThatTheServerStaysBusy() throws Exception {
+    void reportsServerThatStaysBusy() throws Exception {
         try (var store = open()) {
             proxy.setBehavior(_ -> new Action.Answer(503, "SlowDown"));
 
@@ -218,9 +219,10 @@ class S3FaultsIT {
         }
     }
 
-    /// Neither the server nor an attempt would end it.
+    /// Only the overall timeout can end this call: the server hangs and the attempt timeout is a
+    /// day.
     @Test
-    void endsByItsDeadlineWhenTheServerSaysNothing() throws Exception {
+    void timesOutWhenServerHangs() throws Exception {
         var forever = Duration.ofHours(24);
         try (var store = open(2, forever, Duration.ofMillis(500), forever)) {
             proxy.setBehavior(_ -> new Action.Hang());
@@ -229,12 +231,12 @@ class S3FaultsIT {
         }
     }
 
-    /// A second call, made because the first said nothing for a while, would meet the first.
+    /// A retry after the attempt timeout would conflict with the first request.
     @Test
-    void waitsForAServerThatTakesLongToPutThePartsTogether() throws Exception {
+    void waitsForSlowMultipartCompletion() throws Exception {
         var attempt = Duration.ofSeconds(2);
         try (var store = open(3, attempt, Duration.ofSeconds(30), Duration.ofHours(24))) {
-            misbehave(
+            injectFault(
                     1,
                     S3FaultsIT::isCompletion,
                     request -> new Action.Delay(request, attempt.multipliedBy(2)));
@@ -252,33 +254,34 @@ class S3FaultsIT {
 
     @ParameterizedTest
     @CsvSource({"501, NotImplemented", "400, InvalidArgument"})
-    void looksBeforeItWritesWhereConditionsAreRefused(int status, String code) throws Exception {
+    void checksBeforeWritingIfConditionalWritesAreRejected(int status, String code)
+            throws Exception {
         proxy.setBehavior(request ->
                 request.has("If-None-Match")
                         ? new Action.Answer(status, code)
                         : new Action.Forward(request));
 
-        assertCarefulWith(ConditionalWrites.REFUSED, ConditionalWrites.REFUSED, "rejects");
+        assertNoOverwrite(ConditionalWrites.REFUSED, ConditionalWrites.REFUSED, "rejects");
     }
 
     @Test
-    void looksBeforeItWritesWhereConditionsAreIgnored() throws Exception {
+    void checksBeforeWritingIfConditionalWritesAreIgnored() throws Exception {
         proxy.setBehavior(request -> new Action.Forward(request.without("If-None-Match")));
 
-        assertCarefulWith(ConditionalWrites.IGNORED, ConditionalWrites.IGNORED, "ignores");
+        assertNoOverwrite(ConditionalWrites.IGNORED, ConditionalWrites.IGNORED, "ignores");
     }
 
     @Test
-    void findsOutThatConditionsAreIgnoredForObjectsOfManyPartsAlone() throws Exception {
+    void detectsConditionsIgnoredOnlyForMultipartUploads() throws Exception {
         proxy.setBehavior(request ->
                 new Action.Forward(
                         isCompletion(request) ? request.without("If-None-Match") : request));
 
-        assertCarefulWith(
+        assertNoOverwrite(
                 ConditionalWrites.HONORED, ConditionalWrites.IGNORED, "multipart uploads");
     }
 
-    private void assertCarefulWith(
+    private void assertNoOverwrite(
             ConditionalWrites ofPut, ConditionalWrites ofMultipart, String caveat)
             throws Exception {
         try (var store = open()) {
@@ -303,9 +306,9 @@ class S3FaultsIT {
     }
 
     @Test
-    void abortsAnUploadOfWhichAPartIsDenied() throws Exception {
+    void abortsUploadWhenPartIsDenied() throws Exception {
         try (var store = open()) {
-            misbehave(
+            injectFault(
                     Integer.MAX_VALUE,
                     request -> request.target().contains("partNumber=2"),
                     _ -> new Action.Answer(403, "AccessDenied"));
@@ -318,7 +321,7 @@ class S3FaultsIT {
                                     PutCondition.IF_ABSENT),
                     ErrorCode.STORE_DENIED,
                     "grant s3:PutObject on arn:aws:s3:::backups/place-%d/prod/data"
-                            .formatted(places));
+                            .formatted(testNumber));
 
             assertThat(proxy.requests())
                     .anyMatch(request ->
@@ -330,8 +333,8 @@ class S3FaultsIT {
     }
 
     @Test
-    void abortsWhatACrashedWriterLeftHalfUploadedAndNothingElse() throws Exception {
-        misbehave(
+    void abortsOnlyAbandonedUploads() throws Exception {
+        injectFault(
                 Integer.MAX_VALUE,
                 request ->
                         request.method().equals("DELETE")
@@ -362,7 +365,7 @@ class S3FaultsIT {
     }
 
     @Test
-    void refusesOtherBytesThanItAskedFor() throws Exception {
+    void rejectsResponseWithWrongRange() throws Exception {
         try (var store = open()) {
             store.put(KEY, ObjectSource.of(new byte[] {1, 2, 3}), PutCondition.ALWAYS);
             proxy.setBehavior(request -> new Action.Forward(request.without("Range")));
@@ -373,12 +376,13 @@ class S3FaultsIT {
         }
     }
 
-    /// Without the right to list, a missing object looks like a denied one: that is not absence.
+    /// Without s3:ListBucket, S3 reports a missing object as denied. A denial does not show that
+    /// the object is missing.
     @Test
-    void doesNotTakeADeniedLookForAbsence() throws Exception {
+    void doesNotTreatAccessDeniedAsNotFound() throws Exception {
         try (var store = open()) {
             store.put(KEY, ObjectSource.of(new byte[] {1}), PutCondition.ALWAYS);
-            misbehave(
+            injectFault(
                     Integer.MAX_VALUE,
                     request -> request.method().equals("HEAD"),
                     _ -> new Action.Answer(403, "AccessDenied"));
@@ -398,9 +402,9 @@ class S3FaultsIT {
         "DELETE, prod, AccessDenied, STORE_DENIED, grant s3:DeleteObject on arn:aws:s3:::backups/",
         "GET, prod, AccessDenied, STORE_DENIED, grant s3:GetObject on arn:aws:s3:::backups/",
     })
-    void namesTheRightThatIsMissing(
+    void reportsMissingPermission(
             String method, String target, String code, ErrorCode expected, String words) {
-        misbehave(
+        injectFault(
                 Integer.MAX_VALUE,
                 request -> request.method().equals(method) && request.target().contains(target),
                 _ -> new Action.Answer(403, code));
@@ -418,7 +422,7 @@ class S3FaultsIT {
     }
 
     @Test
-    void tellsHowFarTheClocksAreApart() {
+    void reportsClockSkew() {
         var theirs =
                 DateTimeFormatter.RFC_1123_DATE_TIME.format(
                         Instant.now().plus(Duration.ofHours(1)).atOffset(ZoneOffset.UTC));
@@ -433,7 +437,7 @@ class S3FaultsIT {
     }
 
     @Test
-    void tellsTheRegionThatTheBucketLiesIn() {
+    void reportsBucketRegion() {
         proxy.setBehavior(_ ->
                 new Action.Answer(
                         301, "PermanentRedirect", List.of("x-amz-bucket-region: eu-west-3")));
@@ -442,7 +446,7 @@ class S3FaultsIT {
     }
 
     @Test
-    void doesNotFollowARedirectToAnotherHost() {
+    void doesNotFollowRedirectToAnotherHost() {
         proxy.setBehavior(_ ->
                 new Action.Answer(
                         307,

@@ -14,10 +14,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 
+/// Runs the store contract against a real S3 server.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class S3StoreIT implements StoreContract {
     private final S3Server server;
-    private int places;
+    private int testNumber;
 
     S3StoreIT() throws IOException {
         server = S3Server.shared();
@@ -29,8 +30,8 @@ class S3StoreIT implements StoreContract {
     }
 
     @BeforeEach
-    void movesOn() {
-        places++;
+    void useNewPrefix() {
+        testNumber++;
     }
 
     @Override
@@ -38,7 +39,7 @@ class S3StoreIT implements StoreContract {
         var options =
                 new StoreAddress.Options(
                         Optional.of(server.endpoint()), Optional.empty(), true, Optional.empty());
-        return new StoreAddress.S3("contract", "team/place-" + places, options);
+        return new StoreAddress.S3("contract", "team/place-" + testNumber, options);
     }
 
     @Override

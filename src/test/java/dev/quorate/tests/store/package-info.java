@@ -1,4 +1,4 @@
-/// Stores against a real S3 server, also one that misbehaves.
+/// End-to-end tests of the S3 store against a real server, with and without injected faults.
 @NullMarked
 package dev.quorate.tests.store;
 
