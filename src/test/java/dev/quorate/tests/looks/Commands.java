@@ -4,14 +4,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// The commands of a page in Markdown.
+/// Extracts the commands from a runbook in Markdown.
 final class Commands {
     private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\n(.*?)^```");
     private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
 
     private Commands() {}
 
-    /// Each as its words, without the program's name.
+    /// Returns the arguments of each command, without the program name.
     static List<List<String>> of(String page) {
         return BLOCK.matcher(page)
                 .results()
@@ -20,17 +20,17 @@ final class Commands {
                 .toList();
     }
 
-    /// The commands under one heading.
+    /// Returns the commands under one heading.
     static List<List<String>> of(String page, String heading) {
         var from = page.indexOf("\n## " + heading);
         if (from < 0) {
-            throw new IllegalArgumentException("no chapter '%s'".formatted(heading));
+            throw new IllegalArgumentException("no section '%s'".formatted(heading));
         }
         var to = page.indexOf("\n## ", from + 1);
         return of(to < 0 ? page.substring(from) : page.substring(from, to));
     }
 
-    /// What a shell is to run that has no Quorate: it brings the manager itself back.
+    /// Returns the shell script that restores the state directory from the escrow file.
     static String unpackingEscrow(String page) {
         var from = page.indexOf("```\nage -d ") + "```\n".length();
         return page.substring(from, page.indexOf("```", from));
@@ -42,12 +42,12 @@ final class Commands {
                 .results()
                 .forEach(word -> words.add(word.group(1) != null ? word.group(1) : word.group(2)));
         if (!words.getFirst().equals("quorate")) {
-            throw new IllegalArgumentException("no command of ours: " + line);
+            throw new IllegalArgumentException("not a quorate command: " + line);
         }
         return words.subList(1, words.size());
     }
 
-    /// The same command with `--help`: it reads all options, and does nothing.
+    /// Appends `--help`, so that the options are parsed but the command does not run.
     static String[] helpOf(List<String> command) {
         var words = new ArrayList<>(command);
         words.add("--help");

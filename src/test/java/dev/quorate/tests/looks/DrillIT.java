@@ -21,15 +21,14 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 
-/// Drills that do not go as they should: one that is killed, and one whose cluster serves something
-/// else than what is kept.
+/// Tests drills that are killed or whose scratch cluster does not match the backup.
 @Tag("full")
 class DrillIT {
     private static final String VERSION = "3.6.16";
     private static final Path PROGRAMS = programs();
 
-    /// While it is there, the restore tool takes this file instead of the one it is given.
-    private static final Path OTHER = PROGRAMS.resolve("other.db");
+    /// While this file exists, etcdutl restores it instead of the file that it was given.
+    private static final Path SUBSTITUTE = PROGRAMS.resolve("other.db");
 
     @RegisterExtension
     private static final Quorate QUORATE =
@@ -69,7 +68,7 @@ class DrillIT {
     }
 
     @BeforeAll
-    static void aClusterWithABackup() throws Exception {
+    static void createClusterWithBackup() throws Exception {
         cluster = QUORATE.create(Watched.NAME, 1, VERSION);
         cluster.etcdctl(cluster.endpoints().getFirst(), "put", "key", "value");
         backup = backUp();
@@ -86,7 +85,7 @@ class DrillIT {
         return QUORATE.home().resolve("drills");
     }
 
-    private static JsonNode last() throws Exception {
+    private static JsonNode lastDrill() throws Exception {
         return QUORATE.run("dr", "status", "-c", Watched.NAME, "-o", "json")
                 .json()
                 .path("items")
@@ -100,9 +99,9 @@ class DrillIT {
     }
 
     @Test
-    void whatAKilledDrillLeftIsEndedAndRemovedByTheNext() throws Exception {
+    void nextDrillCleansUpAfterKilledDrill() throws Exception {
         var killed = QUORATE.start("dr", "drill", "-c", Watched.NAME);
-        // etcd's own restore tool works on the same directory before the member does.
+        // etcdutl uses the same directory before the member starts.
         var serving =
                 killed.awaitCondition(() ->
                         MemberProcess.under(drills()).stream()
@@ -113,13 +112,13 @@ class DrillIT {
 
         QUORATE.succeed("dr", "drill", "-c", Watched.NAME);
 
-        // An ended process without a parent may stay for a while, with no arguments.
+        // An orphaned process may be listed for a while after it exits, without arguments.
         expectNothingLeft();
-        assertThat(last().path("passed").asBoolean()).isTrue();
+        assertThat(lastDrill().path("passed").asBoolean()).isTrue();
     }
 
     @Test
-    void aClusterThatServesSomethingElseFailsTheDrillAndEarnsNoLevel() throws Exception {
+    void failsAndKeepsVerificationLevelWhenRestoredDataDiffers() throws Exception {
         cluster.etcdctl(cluster.endpoints().getFirst(), "put", "key", "other");
         var other = backUp();
         QUORATE.succeed(
@@ -130,7 +129,7 @@ class DrillIT {
                 "--to-snapshot",
                 backup,
                 "--to-file",
-                OTHER.toString(),
+                SUBSTITUTE.toString(),
                 "--yes");
         try {
             var drill =
@@ -148,11 +147,11 @@ class DrillIT {
             assertThat(drill.path("passed").asBoolean()).isFalse();
             assertThat(drill.path("problem").asString()).isNotEmpty();
         } finally {
-            Files.delete(OTHER);
+            Files.delete(SUBSTITUTE);
         }
 
         expectNothingLeft();
-        assertThat(last().path("passed").asBoolean()).isFalse();
+        assertThat(lastDrill().path("passed").asBoolean()).isFalse();
         assertThat(QUORATE.run("dr", "status", "-c", Watched.NAME).exitCode()).isEqualTo(3);
         assertThat(level(other)).isNotEqualTo("restored");
         QUORATE.succeed("dr", "drill", "-c", Watched.NAME, "--to-snapshot", other);

@@ -10,54 +10,55 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// What a lost manager is brought back from lies in a store that others may write to, and those for
-/// whom it is encrypted are no secret.
+/// Tests that a forged escrow file is rejected. Anyone with write access to the backup store can
+/// forge one, because the recipients are public.
 @Tag("full")
 class EscrowIT {
     @TempDir private Path root;
 
     @Test
-    void onlyWhatHoldsTheClustersOwnKeyIsUnpacked() throws Exception {
-        var sealed = Sealed.in(root);
+    void unpacksEscrowOnlyIfItContainsClusterSigningKey() throws Exception {
+        var encryption = Sealed.in(root);
         var home = root.resolve("home");
-        try (var watched =
-                Watched.start(home, "-f", sealed.specification(home, 1, "").toString())) {
-            watched.quorate.succeed("backup", "now", "-c", Watched.NAME);
+        try (var fixture =
+                Watched.start(home, "-f", encryption.specification(home, 1, "").toString())) {
+            fixture.quorate.succeed("backup", "now", "-c", Watched.NAME);
             var script =
                     Commands.unpackingEscrow(
-                                    watched.quorate
+                                    fixture.quorate
                                             .succeed("dr", "runbook", "-c", Watched.NAME)
                                             .out())
-                            .replace("recovery.txt", sealed.recovery().toString());
+                            .replace("recovery.txt", encryption.recovery().toString());
             var genuine = home.resolve("store").resolve(Watched.NAME).resolve("escrow.age");
             var forged = root.resolve("forged.age");
             var directory = home.resolve("clusters").resolve(Watched.NAME);
-            var kept = root.resolve("kept");
-            watched.archiveNoMore();
-            Files.move(directory, kept);
+            var original = root.resolve("original");
+            fixture.archiveNoMore();
+            Files.move(directory, original);
             try {
-                // Everything is the manager's own, but for the key that signs.
-                sealed.shell(
+                // The forged file is identical except for the signing key.
+                encryption.shell(
                         """
                         cd '%s'
-                        cp -r kept forged
+                        cp -r original forged
                         openssl genpkey -algorithm ed25519 -out forged/pki/signer/key.pem
                         tar c -C forged cluster.yaml record.json pki |
                             age -r "$(age-keygen -y '%s')" -o '%s'
                         """
-                                .formatted(root, sealed.recovery(), forged));
+                                .formatted(root, encryption.recovery(), forged));
 
-                assertThatThrownBy(
-                                () -> sealed.shell(script.replace("escrow.age", forged.toString())))
+                assertThatThrownBy(() ->
+                                encryption.shell(script.replace("escrow.age", forged.toString())))
                         .isInstanceOf(IllegalStateException.class);
                 assertThat(directory).doesNotExist();
 
-                sealed.shell(script.replace("escrow.age", genuine.toString()));
+                encryption.shell(script.replace("escrow.age", genuine.toString()));
                 assertThat(directory.resolve("cluster.yaml"))
-                        .hasSameTextualContentAs(kept.resolve("cluster.yaml"));
-                watched.quorate.succeed("backup", "list", "-c", Watched.NAME);
+                        .hasSameTextualContentAs(original.resolve("cluster.yaml"));
+                fixture.quorate.succeed("backup", "list", "-c", Watched.NAME);
             } finally {
-                sealed.shell("rm -rf '%s' && mv '%s' '%s'".formatted(directory, kept, directory));
+                encryption.shell(
+                        "rm -rf '%s' && mv '%s' '%s'".formatted(directory, original, directory));
             }
         }
     }

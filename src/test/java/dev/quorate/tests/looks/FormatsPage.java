@@ -15,16 +15,16 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/// `docs/formats.md`, held against what a store really has.
+/// Checks `docs/formats.md` against the contents of a real repository.
 final class FormatsPage {
     private static final Pattern OBJECT = Pattern.compile("(?m)^\\| `([^`]+)` \\|");
     private static final String TIME = "\\\\d{8}T\\\\d{6}\\\\.\\\\d{3}Z";
 
-    /// Every document has them, and a chapter of their own.
-    private static final Set<String> EVERYWHERE = Set.of("signer", "signature");
+    /// Fields of every document, which have their own section.
+    private static final Set<String> COMMON_FIELDS = Set.of("signer", "signature");
 
-    /// The chapter of a document, by what its path begins or ends with.
-    private static final Map<Pattern, String> CHAPTERS =
+    /// Maps object paths to the heading of the section that describes them.
+    private static final Map<Pattern, String> SECTIONS =
             Map.of(
                     Pattern.compile("cluster\\.json"), "cluster.json",
                     Pattern.compile("lineages/.*"), "lineages/LINEAGE.json",
@@ -39,13 +39,15 @@ final class FormatsPage {
         this.page = page;
     }
 
-    /// That every object below the folder of a cluster is on the page, and every field of it.
+    /// Asserts that every object in a cluster's folder, and each of its fields, is documented.
     ///
-    /// @return the objects
+    /// @return the object names
     static List<String> expectAllOf(Path folder) throws IOException {
         var at = Path.of("").toAbsolutePath();
         while (!Files.exists(at.resolve("docs/formats.md"))) {
-            at = Objects.requireNonNull(at.getParent(), "docs/formats.md is nowhere above");
+            at =
+                    Objects.requireNonNull(
+                            at.getParent(), "docs/formats.md not found in any parent directory");
         }
         var page = new FormatsPage(Files.readString(at.resolve("docs/formats.md")));
         var objects = new ArrayList<String>();
@@ -62,20 +64,20 @@ final class FormatsPage {
         return objects;
     }
 
-    private String chapter(String heading) {
+    private String section(String heading) {
         var from = page.indexOf("\n## " + heading + "\n");
-        assertThat(from).as("chapter " + heading).isPositive();
+        assertThat(from).as("section " + heading).isPositive();
         var to = page.indexOf("\n## ", from + 1);
         return page.substring(from, to < 0 ? page.length() : to);
     }
 
     private void expectObject(String name) {
-        assertThat(OBJECT.matcher(chapter("Layout")).results().map(row -> form(row.group(1))))
+        assertThat(OBJECT.matcher(section("Layout")).results().map(row -> regex(row.group(1))))
                 .as(name)
-                .anyMatch(form -> Pattern.matches(form, name));
+                .anyMatch(regex -> Pattern.matches(regex, name));
     }
 
-    private static String form(String object) {
+    private static String regex(String object) {
         return object.replace(".", "\\.")
                 .replaceAll("FIRST-LAST-HASH", "\\\\d{20}-\\\\d{20}-[0-9a-f]{8}")
                 .replaceAll("FIRST-LAST", "\\\\d{20}-\\\\d{20}")
@@ -87,29 +89,29 @@ final class FormatsPage {
 
     private void expectFields(String name, JsonNode document) {
         var heading =
-                CHAPTERS.entrySet().stream()
+                SECTIONS.entrySet().stream()
                         .filter(entry -> entry.getKey().matcher(name).matches())
                         .map(Map.Entry::getValue)
                         .findFirst()
-                        .orElseThrow(() -> new AssertionError("no chapter for " + name));
-        expectFields(name, chapter(heading), "", document);
+                        .orElseThrow(() -> new AssertionError("no section for " + name));
+        expectFields(name, section(heading), "", document);
     }
 
-    private static void expectFields(String name, String chapter, String above, JsonNode fields) {
+    private static void expectFields(String name, String section, String prefix, JsonNode fields) {
         for (var field : fields.properties()) {
-            if (above.isEmpty() && EVERYWHERE.contains(field.getKey())) {
+            if (prefix.isEmpty() && COMMON_FIELDS.contains(field.getKey())) {
                 continue;
             }
-            assertThat(chapter)
-                    .as("%s: %s%s", name, above, field.getKey())
+            assertThat(section)
+                    .as("%s: %s%s", name, prefix, field.getKey())
                     .containsAnyOf(
-                            "`%s%s`".formatted(above, field.getKey()),
-                            "`%s%s.".formatted(above, field.getKey()),
+                            "`%s%s`".formatted(prefix, field.getKey()),
+                            "`%s%s.".formatted(prefix, field.getKey()),
                             "`.%s`".formatted(field.getKey()),
                             "`%s`".formatted(field.getKey()));
             var inner = field.getValue();
             for (var part : inner.isArray() ? inner.values() : List.of(inner)) {
-                expectFields(name, chapter, above + field.getKey() + ".", part);
+                expectFields(name, section, prefix + field.getKey() + ".", part);
             }
         }
     }

@@ -14,44 +14,43 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 
-/// What a person sees of the past of a cluster, by command: keys that were deleted, and compacted
-/// away since.
+/// Tests the commands that inspect backups, using keys that were deleted and then compacted.
 class LookInsideIT {
     private static final int PODS = 40;
 
     @TempDir private static Path root;
-    private static Watched watched;
+    private static Watched fixture;
     private static long beforeTheBurst;
     private static Instant beforeTheDeletions;
     private static JsonNode backup;
 
     @BeforeAll
-    static void aClusterThatLostItsPods() throws Exception {
-        watched = Watched.start(root.resolve("home"));
-        var keys = watched.keys;
+    static void createAndDeletePods() throws Exception {
+        fixture = Watched.start(root.resolve("home"));
+        var keys = fixture.keys;
         for (int i = 0; i < PODS; i++) {
             keys.put("/registry/pods/shop/web-" + i, value("pod " + i));
         }
         keys.put("/registry/secrets/shop/stripe", new byte[3000]);
         keys.put("/registry/secrets/shop/stripe", value("second"));
         keys.put("odd\u0001key", value("x"));
-        var lease = watched.etcdctl("lease", "grant", "3600").split(" ")[1];
-        watched.etcdctl("put", "leased", "y", "--lease=" + lease);
+        var lease = fixture.etcdctl("lease", "grant", "3600").split(" ")[1];
+        fixture.etcdctl("put", "leased", "y", "--lease=" + lease);
         beforeTheBurst = keys.put("/registry/configmaps/shop/a", value("kept"));
-        watched.awaitArchived(beforeTheBurst);
+        fixture.awaitArchived(beforeTheBurst);
         beforeTheDeletions = Instant.now();
-        watched.etcdctl("del", "/registry/pods/", "--prefix");
+        fixture.etcdctl("del", "/registry/pods/", "--prefix");
         keys.delete("/registry/secrets/shop/stripe");
         long last = keys.put("/registry/configmaps/shop/b", value("later"));
-        watched.awaitArchived(last);
-        watched.etcdctl("compact", Long.toString(last));
-        // With a warning: more than half of the keys are gone.
-        backup = watched.quorate.run("backup", "now", "-c", Watched.NAME, "-o", "json").json();
+        fixture.awaitArchived(last);
+        fixture.etcdctl("compact", Long.toString(last));
+        // Exits with a warning, because more than half of the keys were deleted.
+        backup = fixture.quorate.run("backup", "now", "-c", Watched.NAME, "-o", "json").json();
     }
 
     @AfterAll
-    static void end() throws Exception {
-        watched.close();
+    static void tearDown() throws Exception {
+        fixture.close();
     }
 
     private static byte[] value(String text) {
@@ -63,9 +62,9 @@ class LookInsideIT {
     }
 
     @Test
-    void tellsWhatHappenedToAKeyThatIsGoneAndCompacted() {
+    void logShowsHistoryOfDeletedAndCompactedKey() {
         var log =
-                watched.quorate
+                fixture.quorate
                         .succeed(
                                 "backup",
                                 "log",
@@ -89,17 +88,17 @@ class LookInsideIT {
     }
 
     @Test
-    void tellsOnlyWhatHappenedBetweenTwoTimes() {
-        assertThat(changesOfTheSecret("--since", beforeTheDeletions.toString()))
+    void logFiltersByTime() {
+        assertThat(secretChanges("--since", beforeTheDeletions.toString()))
                 .containsExactly("delete");
-        assertThat(changesOfTheSecret("--until", "now-1h")).isEmpty();
-        assertThat(changesOfTheSecret("--until", Instant.now().toString()))
+        assertThat(secretChanges("--until", "now-1h")).isEmpty();
+        assertThat(secretChanges("--until", Instant.now().toString()))
                 .containsExactly("create", "put", "delete");
     }
 
-    private static List<String> changesOfTheSecret(String limit, String time) {
+    private static List<String> secretChanges(String limit, String time) {
         var log =
-                watched.quorate
+                fixture.quorate
                         .succeed(
                                 "backup",
                                 "log",
@@ -119,15 +118,15 @@ class LookInsideIT {
     }
 
     @Test
-    void printsKeysThatAreNoTextSoThatTheyCanBeTyped() {
+    void logEscapesBinaryKeysAndAcceptsEscapedKeys() {
         var table =
-                watched.quorate
+                fixture.quorate
                         .succeed("backup", "log", "-c", Watched.NAME, "--prefix", "odd")
                         .out();
 
         assertThat(table).contains("odd\\x01key").doesNotContain("\u0001");
         assertThat(
-                        watched.quorate
+                        fixture.quorate
                                 .succeed(
                                         "backup",
                                         "log",
@@ -143,9 +142,9 @@ class LookInsideIT {
     }
 
     @Test
-    void findsTheBurstOfDeletionsAndTheRevisionBefore() {
+    void findReportsMassDeletionAndPrecedingRevision() {
         var found =
-                watched.quorate.succeed(
+                fixture.quorate.succeed(
                         "backup",
                         "find",
                         "-c",
@@ -167,9 +166,9 @@ class LookInsideIT {
     }
 
     @Test
-    void countsByKindOfObjectWhatABackupHolds() {
+    void showCountsKeysByResourceType() {
         var contents =
-                watched.quorate
+                fixture.quorate
                         .succeed(
                                 "backup",
                                 "show",
@@ -195,8 +194,8 @@ class LookInsideIT {
     }
 
     @Test
-    void aTimeWithoutItsZoneIsRefused() {
-        watched.quorate
+    void refusesTimeWithoutZone() {
+        fixture.quorate
                 .run("backup", "log", "-c", Watched.NAME, "--since", "2026-01-02T03:04:05")
                 .expectRefusal(2, "has no time zone");
     }

@@ -22,33 +22,33 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Single keys brought back into the living cluster, and restores for practice.
+/// Tests key restores into a running cluster, drills and the runbook.
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ReturnIT {
     private static final int KEYS = 30;
 
     @TempDir private static Path root;
-    private static Watched watched;
+    private static Watched fixture;
     private static long before;
 
     @BeforeAll
-    static void aClusterWhoseConfigurationWasDeleted() throws Exception {
-        watched = Watched.start(root.resolve("home"));
+    static void createAndDeleteConfigKeys() throws Exception {
+        fixture = Watched.start(root.resolve("home"));
         for (int i = 0; i < KEYS; i++) {
-            watched.keys.put("config/" + i, value("old " + i));
+            fixture.keys.put("config/" + i, value("old " + i));
         }
-        before = watched.keys.put("other", value("other"));
-        watched.etcdctl("del", "config/", "--prefix");
-        watched.keys.put("config/0", value("new"));
-        watched.keys.put("config/1", value("old 1"));
-        watched.keys.put("config/since", value("since"));
-        long last = watched.keys.put("other", value("changed"));
-        watched.awaitArchived(last);
+        before = fixture.keys.put("other", value("other"));
+        fixture.etcdctl("del", "config/", "--prefix");
+        fixture.keys.put("config/0", value("new"));
+        fixture.keys.put("config/1", value("old 1"));
+        fixture.keys.put("config/since", value("since"));
+        long last = fixture.keys.put("other", value("changed"));
+        fixture.awaitArchived(last);
     }
 
     @AfterAll
-    static void end() throws Exception {
-        watched.close();
+    static void tearDown() throws Exception {
+        fixture.close();
     }
 
     private static byte[] value(String text) {
@@ -73,33 +73,33 @@ class ReturnIT {
 
     @Test
     @Order(1)
-    void writesKeysAsTheyWereToAFileThatOnlyItsOwnerReads() throws Exception {
-        assertThat(watched.quorate.succeed(keys()).out().lines()).hasSize(KEYS + 1);
+    void exportsKeysToOwnerOnlyFile() throws Exception {
+        assertThat(fixture.quorate.succeed(keys()).out().lines()).hasSize(KEYS + 1);
         var file = root.resolve("keys.jsonl");
-        watched.quorate.succeed(keys("--to-file", file.toString()));
+        fixture.quorate.succeed(keys("--to-file", file.toString()));
 
         assertThat(Files.readAllLines(file)).hasSize(KEYS);
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
-        watched.quorate.run(keys("--to-file", file.toString())).expectRefusal(2, "already exists");
+        fixture.quorate.run(keys("--to-file", file.toString())).expectRefusal(2, "already exists");
     }
 
     @Test
     @Order(2)
-    void writesNothingWhileItIsNotSaidWhatBecomesOfConflicts() throws Exception {
-        watched.quorate.run(keys("--into", Watched.NAME, "--yes")).expectRefusal(6, "config/0");
-        watched.quorate
+    void writesNothingOnConflictUnlessSkipOrOverwriteIsSet() throws Exception {
+        fixture.quorate.run(keys("--into", Watched.NAME, "--yes")).expectRefusal(6, "config/0");
+        fixture.quorate
                 .run(keys("--into", Watched.NAME, "--yes", "--on-conflict", "fail"))
                 .expectRefusal(6, "config/0");
 
-        assertThat(watched.keys.count("config/")).isEqualTo(3);
+        assertThat(fixture.keys.count("config/")).isEqualTo(3);
     }
 
     @Test
     @Order(3)
-    void bringsBackWhatIsMissingAndTouchesNothingElse() throws Exception {
+    void restoresMissingKeysAndLeavesOtherKeysUnchanged() throws Exception {
         var outcome =
-                watched.quorate
+                fixture.quorate
                         .succeed(
                                 keys(
                                         "--into",
@@ -114,15 +114,15 @@ class ReturnIT {
         assertThat(outcome.path("written").asLong()).isEqualTo(KEYS - 2);
         assertThat(outcome.path("same").asLong()).isEqualTo(1);
         assertThat(outcome.path("skipped").asLong()).isEqualTo(1);
-        assertThat(watched.keys.get("config/0")).contains(value("new"));
-        assertThat(watched.keys.get("config/7")).contains(value("old 7"));
-        assertThat(watched.keys.get("other")).contains(value("changed"));
-        watched.quorate.succeed(
+        assertThat(fixture.keys.get("config/0")).contains(value("new"));
+        assertThat(fixture.keys.get("config/7")).contains(value("old 7"));
+        assertThat(fixture.keys.get("other")).contains(value("changed"));
+        fixture.quorate.succeed(
                 keys("--into", Watched.NAME, "--on-conflict", "overwrite", "--yes"));
-        assertThat(watched.keys.get("config/0")).contains(value("old 0"));
-        assertThat(watched.keys.get("config/since")).contains(value("since"));
-        assertThat(watched.keys.get("other")).contains(value("changed"));
-        assertThat(watched.quorate.succeed("cluster", "history", Watched.NAME, "--steps").out())
+        assertThat(fixture.keys.get("config/0")).contains(value("old 0"));
+        assertThat(fixture.keys.get("config/since")).contains(value("since"));
+        assertThat(fixture.keys.get("other")).contains(value("changed"));
+        assertThat(fixture.quorate.succeed("cluster", "history", Watched.NAME, "--steps").out())
                 .containsPattern(
                         "restore keys -c dev --prefix config/ --to-revision [0-9a-f]{16}-\\w+@"
                                 + before)
@@ -132,12 +132,12 @@ class ReturnIT {
 
     @Test
     @Order(4)
-    void aDrillServesComparesMeasuresAndLeavesNothing() throws Exception {
-        assertThat(watched.quorate.run("dr", "status", "-c", Watched.NAME).exitCode()).isEqualTo(3);
+    void drillVerifiesRestoreMeasuresTimeAndCleansUp() throws Exception {
+        assertThat(fixture.quorate.run("dr", "status", "-c", Watched.NAME).exitCode()).isEqualTo(3);
         var guess = estimate();
 
         var drill =
-                watched.quorate
+                fixture.quorate
                         .succeed(
                                 "dr",
                                 "drill",
@@ -154,10 +154,10 @@ class ReturnIT {
         assertThat(drill.path("seconds").path("total").asDouble()).isPositive();
         assertNothingIsLeft();
         var status =
-                watched.quorate.succeed("dr", "status", "-c", Watched.NAME, "-o", "json").json();
+                fixture.quorate.succeed("dr", "status", "-c", Watched.NAME, "-o", "json").json();
         assertThat(status.path("items").get(0)).isEqualTo(drill);
         assertThat(status.path("lastAgeSeconds").asLong()).isNotNegative();
-        // What a restore is said to take is what this one took.
+        // The estimate now equals the measured times of the drill.
         var estimate = estimate();
         assertThat(guess.path("firstGuess").asBoolean()).isTrue();
         assertThat(estimate.path("firstGuess").asBoolean()).isFalse();
@@ -169,7 +169,7 @@ class ReturnIT {
     }
 
     private static JsonNode estimate() {
-        return watched.quorate
+        return fixture.quorate
                 .succeed(
                         "restore",
                         "plan",
@@ -189,24 +189,24 @@ class ReturnIT {
 
     @Test
     @Order(5)
-    void everyCommandOfTheRunbookExists() throws Exception {
-        var book = watched.quorate.succeed("dr", "runbook", "-c", Watched.NAME).out();
+    void everyRunbookCommandExists() throws Exception {
+        var runbook = fixture.quorate.succeed("dr", "runbook", "-c", Watched.NAME).out();
 
-        assertThat(book).contains("revisions 1 to ").contains("Last drill").contains("passed");
-        for (var command : Commands.of(book)) {
-            watched.quorate.succeed(Commands.helpOf(command));
+        assertThat(runbook).contains("revisions 1 to ").contains("Last drill").contains("passed");
+        for (var command : Commands.of(runbook)) {
+            fixture.quorate.succeed(Commands.helpOf(command));
         }
-        assertThat(Commands.of(book)).hasSizeGreaterThan(15);
+        assertThat(Commands.of(runbook)).hasSizeGreaterThan(15);
     }
 
     @Test
     @Order(6)
-    void everythingInTheStoreIsOnTheFormatsPage() throws Exception {
-        watched.archiveNoMore();
+    void everyStoredObjectIsDocumented() throws Exception {
+        fixture.archiveNoMore();
 
         var objects =
                 FormatsPage.expectAllOf(
-                        watched.quorate.home().resolve("store").resolve(Watched.NAME));
+                        fixture.quorate.home().resolve("store").resolve(Watched.NAME));
 
         assertThat(objects)
                 .anyMatch(name -> name.contains("/drills/"))
@@ -216,10 +216,10 @@ class ReturnIT {
     }
 
     private static void assertNothingIsLeft() throws Exception {
-        var drills = watched.quorate.home().resolve("drills");
+        var drills = fixture.quorate.home().resolve("drills");
         assertThat(MemberProcess.under(drills)).isEmpty();
         assertThat(drills.resolve(Watched.NAME)).doesNotExist();
-        JsonNode clusters = watched.quorate.succeed("cluster", "list", "-o", "json").json();
+        JsonNode clusters = fixture.quorate.succeed("cluster", "list", "-o", "json").json();
         assertThat(clusters.path("items")).hasSize(1);
     }
 }

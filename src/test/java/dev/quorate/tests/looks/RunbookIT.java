@@ -32,7 +32,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// Types what a runbook says, chapter by chapter, on a cluster to which just that has happened.
+/// Causes each incident that the runbook covers, and recovers by running the runbook's commands.
 @Tag("full")
 class RunbookIT {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
@@ -41,24 +41,24 @@ class RunbookIT {
     @TempDir private Path root;
 
     @AfterEach
-    void end() {
+    void killMembers() {
         MemberProcess.killAll(root);
     }
 
     @Test
-    void ofAPlainClusterWithItsStoreInADirectory() throws Exception {
-        try (var watched = Watched.start(root.resolve("home"), "--local", "3")) {
-            tell(new Story(watched, Optional.empty()));
+    void recoversUnencryptedClusterWithDirectoryStore() throws Exception {
+        try (var fixture = Watched.start(root.resolve("home"), "--local", "3")) {
+            runAll(new Scenario(fixture, Optional.empty()));
         }
     }
 
     @Test
-    void ofAnEncryptedClusterWithItsStoreInABucket() throws Exception {
+    void recoversEncryptedClusterWithS3Store() throws Exception {
         System.setProperty("aws.accessKeyId", S3Server.ACCESS_KEY_ID);
         System.setProperty("aws.secretAccessKey", S3Server.SECRET_ACCESS_KEY);
         try (var server = S3Server.start(Files.createDirectory(root.resolve("s3")))) {
             server.createBucket("runbook");
-            var sealed = Sealed.in(root);
+            var encryption = Sealed.in(root);
             var home = root.resolve("home");
             var bucket =
                     """
@@ -66,54 +66,54 @@ class RunbookIT {
                         s3: {endpoint: "%s", region: us-east-1, pathStyle: true}\
                     """
                             .formatted(server.endpoint());
-            var file = sealed.specification(home, 3, bucket);
-            try (var watched = Watched.start(home, "-f", file.toString())) {
-                tell(new Story(watched, Optional.of(sealed)));
+            var file = encryption.specification(home, 3, bucket);
+            try (var fixture = Watched.start(home, "-f", file.toString())) {
+                runAll(new Scenario(fixture, Optional.of(encryption)));
             }
         }
     }
 
-    private void tell(Story story) throws Exception {
-        story.look();
-        story.aMemberIsLost();
-        story.dataIsDeleted();
-        story.watched.archiveNoMore();
-        story.theManagerIsLost();
-        story.aMajorityIsLost();
-        story.everythingIsLost();
-        story.practice();
-        story.theOldClusterIsNeededNoMore();
+    private void runAll(Scenario scenario) throws Exception {
+        scenario.checkStatus();
+        scenario.loseMember();
+        scenario.deleteData();
+        scenario.fixture.archiveNoMore();
+        scenario.loseManager();
+        scenario.loseQuorum();
+        scenario.loseEverything();
+        scenario.drill();
+        scenario.destroyOldCluster();
     }
 
-    private final class Story {
-        private final Watched watched;
-        private final Optional<Sealed> sealed;
+    private final class Scenario {
+        private final Watched fixture;
+        private final Optional<Sealed> encryption;
 
-        Story(Watched watched, Optional<Sealed> sealed) {
-            this.watched = watched;
-            this.sealed = sealed;
+        Scenario(Watched fixture, Optional<Sealed> encryption) {
+            this.fixture = fixture;
+            this.encryption = encryption;
         }
 
-        private String book() {
-            return watched.quorate.succeed("dr", "runbook", "-c", Watched.NAME).out();
+        private String runbook() {
+            return fixture.quorate.succeed("dr", "runbook", "-c", Watched.NAME).out();
         }
 
-        private List<List<String>> chapter(String heading) {
-            return Commands.of(book(), heading);
+        private List<List<String>> section(String heading) {
+            return Commands.of(runbook(), heading);
         }
 
-        /// Types a command of the book, with the file that its placeholder stands for.
-        private String type(InProcessCli by, List<String> command) {
+        /// Runs a runbook command, replacing the identity placeholder with the real file.
+        private String execute(InProcessCli by, List<String> command) {
             var words = new ArrayList<>(command);
-            sealed.ifPresent(keys ->
+            encryption.ifPresent(keys ->
                     Collections.replaceAll(words, "identity.txt", keys.identity().toString()));
             var run = by.run(words.toArray(String[]::new));
             assertThat(run.exitCode()).as(run.toString()).isIn(DONE_OR_WARNED);
             return run.out();
         }
 
-        private String type(List<String> command) {
-            return type(watched.quorate, command);
+        private String execute(List<String> command) {
+            return execute(fixture.quorate, command);
         }
 
         private static List<String> with(List<String> command, String option, String value) {
@@ -122,92 +122,92 @@ class RunbookIT {
             return words;
         }
 
-        void look() {
-            var book = book();
-            var head = book.substring(0, book.indexOf("\n## "));
-            assertThat(Commands.of(head)).hasSize(2).allSatisfy(this::type);
+        void checkStatus() {
+            var runbook = runbook();
+            var head = runbook.substring(0, runbook.indexOf("\n## "));
+            assertThat(Commands.of(head)).hasSize(2).allSatisfy(this::execute);
         }
 
-        void aMemberIsLost() throws Exception {
-            var lost = chapter("A member is down");
+        void loseMember() throws Exception {
+            var lost = section("A member is down");
             assertThat(lost).hasSize(3);
             var name = lost.get(1).get(2);
             process(host(name)).kill();
-            await("the others have a leader")
+            await("a leader among the remaining members")
                     .atMost(DEADLINE)
                     .pollInterval(Duration.ofMillis(500))
                     .until(() ->
                             DONE_OR_WARNED.contains(
-                                    watched.quorate
+                                    fixture.quorate
                                             .run("cluster", "status", Watched.NAME)
                                             .exitCode()));
-            type(lost.get(0));
-            type(lost.get(1));
+            execute(lost.get(0));
+            execute(lost.get(1));
             awaitHealthy();
 
             process(host(name)).kill();
             DurableFiles.deleteTree(data(host(name)).resolve("member"));
-            type(lost.get(2));
+            execute(lost.get(2));
             awaitHealthy();
         }
 
-        void dataIsDeleted() throws Exception {
+        void deleteData() throws Exception {
             for (int i = 0; i < 3; i++) {
-                watched.keys.put("app/" + i, value("kept " + i));
+                fixture.keys.put("app/" + i, value("kept " + i));
             }
-            watched.etcdctl("del", "app/", "--prefix");
-            watched.awaitArchived(watched.keys.put("later", value("1")));
-            var deleted = chapter("Data was deleted");
+            fixture.etcdctl("del", "app/", "--prefix");
+            fixture.awaitArchived(fixture.keys.put("later", value("1")));
+            var deleted = section("Data was deleted");
             assertThat(deleted).hasSize(4);
-            type(deleted.get(1));
+            execute(deleted.get(1));
             var find = new ArrayList<>(deleted.get(0));
             find.addAll(List.of("-o", "json"));
             var before =
                     new JsonMapper()
-                            .readTree(type(find))
+                            .readTree(execute(find))
                             .path("items")
                             .get(0)
                             .path("revisionBefore")
                             .asString();
 
             var keys = with(with(deleted.get(2), "--prefix", "app/"), "--to-revision", before);
-            type(keys);
-            assertThat(watched.keys.count("app/")).isZero();
+            execute(keys);
+            assertThat(fixture.keys.count("app/")).isZero();
             keys.remove("--dry-run");
             keys.add("--yes");
-            type(keys);
-            assertThat(watched.keys.get("app/2")).contains(value("kept 2"));
-            assertThat(watched.quorate.succeed("cluster", "history", Watched.NAME, "--steps").out())
+            execute(keys);
+            assertThat(fixture.keys.get("app/2")).contains(value("kept 2"));
+            assertThat(fixture.quorate.succeed("cluster", "history", Watched.NAME, "--steps").out())
                     .containsPattern(
                             "restore keys -c dev --prefix app/ --to-revision [0-9a-f]{16}-\\w+@"
                                     + before)
                     .contains("write 3 keys");
 
-            type(with(deleted.get(3), "--to-revision", before));
-            expectKey(watched.quorate, "dev-before", "app/1");
-            destroy(watched.quorate, "dev-before");
+            execute(with(deleted.get(3), "--to-revision", before));
+            expectKey(fixture.quorate, "dev-before", "app/1");
+            destroy(fixture.quorate, "dev-before");
         }
 
-        void theManagerIsLost() throws Exception {
-            watched.quorate.run("backup", "now", "-c", Watched.NAME);
-            var lost = chapter("The manager is lost");
-            var home = watched.quorate.home();
+        void loseManager() throws Exception {
+            fixture.quorate.run("backup", "now", "-c", Watched.NAME);
+            var lost = section("The manager is lost");
+            var home = fixture.quorate.home();
             var copy = Files.createDirectory(root.resolve("copy"));
             moveAllButMembers(home, copy);
             moveAllButMembers(copy, home);
-            type(lost.get(0));
-            type(lost.get(1));
-            if (sealed.isPresent()) {
+            execute(lost.get(0));
+            execute(lost.get(1));
+            if (encryption.isPresent()) {
                 assertThat(lost).hasSize(7);
-                unpackEscrow(sealed.get(), home);
-                type(lost.get(2));
-                type(lost.get(3));
+                unpackEscrow(encryption.get(), home);
+                execute(lost.get(2));
+                execute(lost.get(3));
             }
 
-            comesBackElsewhere("stranger", lost.subList(lost.size() - 3, lost.size()));
+            restoreElsewhere("second-manager", lost.subList(lost.size() - 3, lost.size()));
         }
 
-        /// The data of members may as well lie outside of the manager's home.
+        /// Leaves member data in place, as if it were outside the state directory.
         private static void moveAllButMembers(Path from, Path to) throws IOException {
             try (var parts = Files.list(from)) {
                 for (var part : parts.filter(part -> !part.endsWith("data")).toList()) {
@@ -217,10 +217,10 @@ class RunbookIT {
         }
 
         private void unpackEscrow(Sealed keys, Path home) throws Exception {
-            var script = Commands.unpackingEscrow(book());
+            var script = Commands.unpackingEscrow(runbook());
             moveAllButMembers(home, Files.createDirectory(root.resolve("lost")));
             var escrow = root.resolve("escrow.age");
-            try (var in = watched.store.open(new ObjectKey(Watched.NAME + "/escrow.age"), 0)) {
+            try (var in = fixture.store.open(new ObjectKey(Watched.NAME + "/escrow.age"), 0)) {
                 Files.copy(in, escrow);
             }
             keys.shell(
@@ -230,49 +230,48 @@ class RunbookIT {
                     .exists();
         }
 
-        void aMajorityIsLost() throws Exception {
-            var lost = chapter("Quorum is lost");
+        void loseQuorum() throws Exception {
+            var lost = section("Quorum is lost");
             assertThat(lost).hasSize(6);
             MemberProcess.under(members()).subList(0, 2).forEach(MemberProcess::kill);
-            type(lost.get(0));
+            execute(lost.get(0));
             awaitHealthy();
 
             for (var member : MemberProcess.under(members()).subList(0, 2)) {
                 member.kill();
                 DurableFiles.deleteTree(member.dataDirectory().resolve("member"));
             }
-            lost.subList(1, 4).forEach(this::type);
-            assertThat(type(lost.get(4))).contains("ETCDCTL_ENDPOINTS");
-            expectKey(watched.quorate, "dev-new", "app/2");
-            destroy(watched.quorate, "dev-new");
+            lost.subList(1, 4).forEach(this::execute);
+            assertThat(execute(lost.get(4))).contains("ETCDCTL_ENDPOINTS");
+            expectKey(fixture.quorate, "dev-new", "app/2");
+            destroy(fixture.quorate, "dev-new");
         }
 
-        void everythingIsLost() throws Exception {
-            MemberProcess.killAll(watched.quorate.home());
-            comesBackElsewhere("desert", chapter("Everything is lost"));
+        void loseEverything() throws Exception {
+            MemberProcess.killAll(fixture.quorate.home());
+            restoreElsewhere("new-machine", section("Everything is lost"));
         }
 
-        private void comesBackElsewhere(String place, List<List<String>> commands)
-                throws Exception {
+        private void restoreElsewhere(String place, List<List<String>> commands) throws Exception {
             var elsewhere = new InProcessCli(root.resolve(place));
             assertThat(commands).hasSize(3);
-            commands.forEach(command -> type(elsewhere, command));
+            commands.forEach(command -> execute(elsewhere, command));
             expectKey(elsewhere, "dev-new", "app/0");
             destroy(elsewhere, "dev-new");
         }
 
-        void practice() {
-            var practice = chapter("Test the restore");
-            assertThat(practice).hasSize(2).allSatisfy(this::type);
+        void drill() {
+            var drill = section("Test the restore");
+            assertThat(drill).hasSize(2).allSatisfy(this::execute);
         }
 
-        /// Last of all, since each chapter is about this cluster.
-        void theOldClusterIsNeededNoMore() {
-            var destroy = new ArrayList<>(chapter("Quorum is lost").getLast());
+        /// Runs last, because all other sections need this cluster.
+        void destroyOldCluster() {
+            var destroy = new ArrayList<>(section("Quorum is lost").getLast());
             assertThat(destroy).containsExactly("cluster", "destroy", Watched.NAME);
-            // The answer to its question: nobody sits at this terminal.
+            // Confirms on the command line, because there is no terminal.
             destroy.addAll(List.of("--confirm", Watched.NAME));
-            type(destroy);
+            execute(destroy);
         }
 
         private void awaitHealthy() {
@@ -280,7 +279,7 @@ class RunbookIT {
                     .atMost(DEADLINE)
                     .pollInterval(Duration.ofMillis(500))
                     .until(() ->
-                            watched.quorate
+                            fixture.quorate
                                     .run("cluster", "status", Watched.NAME, "-o", "json")
                                     .json()
                                     .path("health")
@@ -289,7 +288,7 @@ class RunbookIT {
         }
 
         private String host(String member) {
-            return watched.quorate
+            return fixture.quorate
                     .run("cluster", "status", Watched.NAME, "-o", "json")
                     .json()
                     .path("members")
@@ -302,7 +301,7 @@ class RunbookIT {
         }
 
         private Path members() {
-            return watched.quorate.home().resolve("data").resolve(Watched.NAME);
+            return fixture.quorate.home().resolve("data").resolve(Watched.NAME);
         }
 
         private Path data(String host) {

@@ -8,31 +8,30 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.concurrent.TimeUnit;
 
-/// Keys of age, made by its own tool, and specifications of clusters whose backups are encrypted
-/// for them.
+/// Generates age identities with age-keygen, and specs that encrypt backups for them.
 ///
-/// @param identity who reads backups
-/// @param recovery who brings back the manager
-/// @param others nobody's
+/// @param identity decrypts the backups
+/// @param recovery decrypts the escrow file
+/// @param others an identity that is not a recipient
 record Sealed(Path directory, Path identity, Path recovery, Path others) {
     private static final int TOOL_DEADLINE_SECONDS = 60;
 
     static Sealed in(Path directory) throws Exception {
-        var sealed =
+        var identities =
                 new Sealed(
                         directory,
                         directory.resolve("identity"),
                         directory.resolve("recovery"),
                         directory.resolve("others"));
-        for (var file : new Path[] {sealed.identity, sealed.recovery, sealed.others}) {
-            sealed.shell("age-keygen -o '%s'".formatted(file));
+        for (var file : new Path[] {identities.identity, identities.recovery, identities.others}) {
+            identities.shell("age-keygen -o '%s'".formatted(file));
         }
-        return sealed;
+        return identities;
     }
 
-    /// Runs what a person would type.
+    /// Runs a shell script, which must succeed.
     ///
-    /// @return what it printed; it has to succeed
+    /// @return its standard output
     String shell(String script) throws IOException, InterruptedException {
         var out = directory.resolve("shell-out.txt");
         var errors = directory.resolve("shell-errors.txt");
@@ -52,9 +51,10 @@ record Sealed(Path directory, Path identity, Path recovery, Path others) {
         }
     }
 
-    /// @param home of the manager, where the members' data goes
-    /// @param backup further lines of `backup`, of four spaces each
-    /// @return the file of a specification
+    /// Writes a spec file and returns its path.
+    ///
+    /// @param home the state directory, which also holds the member data
+    /// @param backup additional lines for the `backup` section, indented by four spaces
     Path specification(Path home, int members, String backup) throws Exception {
         var hosts = new ArrayList<String>();
         for (int i = 1; i <= members; i++) {
@@ -69,7 +69,7 @@ record Sealed(Path directory, Path identity, Path recovery, Path others) {
                                             .resolve("local-" + i)));
         }
         return Files.writeString(
-                directory.resolve("sealed.yaml"),
+                directory.resolve("encrypted.yaml"),
                 """
                 apiVersion: quorate.dev/v1
                 kind: EtcdCluster

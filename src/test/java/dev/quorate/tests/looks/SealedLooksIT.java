@@ -17,32 +17,32 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Single keys and drills of a cluster whose backups are encrypted: with an identity all is as
-/// elsewhere, and without one nothing is written.
+/// Tests key restores and drills with encrypted backups. Both work with an identity and write
+/// nothing without one.
 @Tag("full")
 class SealedLooksIT {
     private static final int KEYS = 5;
 
     @TempDir private static Path root;
-    private static Sealed sealed;
-    private static Watched watched;
+    private static Sealed encryption;
+    private static Watched fixture;
     private static long before;
 
     @BeforeAll
-    static void aClusterWhoseConfigurationWasDeleted() throws Exception {
-        sealed = Sealed.in(root);
+    static void createAndDeleteConfigKeys() throws Exception {
+        encryption = Sealed.in(root);
         var home = root.resolve("home");
-        watched = Watched.start(home, "-f", sealed.specification(home, 1, "").toString());
+        fixture = Watched.start(home, "-f", encryption.specification(home, 1, "").toString());
         for (int i = 0; i < KEYS; i++) {
-            before = watched.keys.put("config/" + i, value(i));
+            before = fixture.keys.put("config/" + i, value(i));
         }
-        watched.etcdctl("del", "config/", "--prefix");
-        watched.awaitArchived(watched.keys.put("other", value(0)));
+        fixture.etcdctl("del", "config/", "--prefix");
+        fixture.awaitArchived(fixture.keys.put("other", value(0)));
     }
 
     @AfterAll
-    static void end() throws Exception {
-        watched.close();
+    static void tearDown() throws Exception {
+        fixture.close();
     }
 
     private static byte[] value(int number) {
@@ -52,11 +52,11 @@ class SealedLooksIT {
     private static CommandRun run(Path identity, String... command) {
         var words = new ArrayList<>(List.of(command));
         words.addAll(List.of("-c", Watched.NAME, "--identity", identity.toString()));
-        return watched.quorate.run(words.toArray(String[]::new));
+        return fixture.quorate.run(words.toArray(String[]::new));
     }
 
     @Test
-    void keysComeBackWithAnIdentityAndOnlyWithThat() throws Exception {
+    void keyRestoreRequiresMatchingIdentity() throws Exception {
         var keys =
                 new String[] {
                     "restore",
@@ -72,34 +72,41 @@ class SealedLooksIT {
         var without = new ArrayList<>(List.of(keys));
         without.addAll(List.of("-c", Watched.NAME));
 
-        watched.quorate.run(without.toArray(String[]::new)).expectRefusal(12, "--identity");
-        run(sealed.others(), keys).expectRefusal(12, "--identity");
-        assertThat(watched.keys.count("config/")).isZero();
+        fixture.quorate.run(without.toArray(String[]::new)).expectRefusal(12, "--identity");
+        run(encryption.others(), keys).expectRefusal(12, "--identity");
+        assertThat(fixture.keys.count("config/")).isZero();
 
-        run(sealed.identity(), keys).expect(0);
-        assertThat(watched.keys.count("config/")).isEqualTo(KEYS);
-        assertThat(watched.keys.get("config/3")).contains(value(3));
+        run(encryption.identity(), keys).expect(0);
+        assertThat(fixture.keys.count("config/")).isEqualTo(KEYS);
+        assertThat(fixture.keys.get("config/3")).contains(value(3));
     }
 
     @Test
-    void aDrillNeedsAnIdentityAndNamesItBeforeItBegins() throws Exception {
-        watched.quorate.run("dr", "drill", "-c", Watched.NAME).expectRefusal(12, "--identity");
-        run(sealed.others(), "dr", "drill").expectRefusal(12, "--identity");
-        assertThat(watched.quorate.run("dr", "status", "-c", Watched.NAME).exitCode()).isEqualTo(3);
+    void drillChecksIdentityBeforeItStarts() throws Exception {
+        fixture.quorate.run("dr", "drill", "-c", Watched.NAME).expectRefusal(12, "--identity");
+        run(encryption.others(), "dr", "drill").expectRefusal(12, "--identity");
+        assertThat(fixture.quorate.run("dr", "status", "-c", Watched.NAME).exitCode()).isEqualTo(3);
 
         var drill =
-                run(sealed.identity(), "dr", "drill", "--before-delete", "config/3", "-o", "json")
+                run(
+                                encryption.identity(),
+                                "dr",
+                                "drill",
+                                "--before-delete",
+                                "config/3",
+                                "-o",
+                                "json")
                         .expect(0)
                         .json();
 
         assertThat(drill.path("passed").asBoolean()).isTrue();
         assertThat(drill.path("keys").asLong()).isEqualTo(KEYS);
-        var drills = watched.quorate.home().resolve("drills");
+        var drills = fixture.quorate.home().resolve("drills");
         assertThat(MemberProcess.under(drills)).isEmpty();
         assertThat(drills.resolve(Watched.NAME)).doesNotExist();
-        var store = watched.quorate.home().resolve("store");
+        var store = fixture.quorate.home().resolve("store");
         expectNothingReadable(store);
-        watched.archiveNoMore();
+        fixture.archiveNoMore();
         assertThat(FormatsPage.expectAllOf(store.resolve(Watched.NAME)))
                 .anyMatch(name -> name.endsWith(".qlog.zst.age"))
                 .anyMatch(name -> name.endsWith("data.zst.age"));

@@ -28,7 +28,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A cluster that was made by command, and an archiver that follows it.
+/// Runs a cluster created through the CLI, with an in-process archiver.
 final class Watched implements AutoCloseable {
     static final String NAME = "dev";
     private static final String VERSION = "3.6.16";
@@ -59,7 +59,7 @@ final class Watched implements AutoCloseable {
         return start(home, "--local", "1", "--etcd-version", VERSION);
     }
 
-    /// @param create how the cluster is created
+    /// @param create options for `cluster create`
     static Watched start(Path home, String... create) throws Exception {
         var quorate = new InProcessCli(home);
         var command = new ArrayList<>(List.of("cluster", "create", NAME));
@@ -80,20 +80,20 @@ final class Watched implements AutoCloseable {
                 new ClusterArchiver.Context(
                         store, address, "test", "test", () -> {}, InstantSource.system());
         var settings = ArchiveSettings.DEFAULT.withFlush(Duration.ofMillis(100), 64 << 10);
-        var watched =
+        var fixture =
                 new Watched(
                         quorate,
                         cluster,
                         keys,
                         store,
                         ClusterArchiver.of(cluster, place, settings));
-        watched.awaitFollowed();
-        return watched;
+        fixture.awaitStreaming();
+        return fixture;
     }
 
-    /// Of what was written before its first snapshot, an archiver cannot tell the time.
-    private void awaitFollowed() {
-        await("the archiver follows")
+    /// Waits for the first snapshot. Changes made before it have no timestamps in the archive.
+    private void awaitStreaming() {
+        await("the archiver is streaming")
                 .atMost(DEADLINE)
                 .pollInterval(Duration.ofMillis(50))
                 .until(() -> archiver.archiver().status().state() == State.STREAMING);
@@ -102,21 +102,21 @@ final class Watched implements AutoCloseable {
     private void run() {
         try {
             archiver.archiver().run();
-        } catch (IOException broken) {
-            throw new UncheckedIOException(broken);
-        } catch (InterruptedException ended) {
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
     }
 
-    /// Runs etcdctl on its member.
+    /// Runs etcdctl against the first member.
     String etcdctl(String... arguments) throws Exception {
         var endpoint = Observer.endpoint(cluster.spec().hosts().getFirst());
         var tls = EtcdProcesses.tls(cluster.pki().client(ClusterPki.OWN_CLIENT));
         return new Etcdctl(EtcdTestBinaries.of(VERSION), tls).run(endpoint, "", arguments);
     }
 
-    /// Waits until everything up to a revision is in the store.
+    /// Waits until all changes up to a revision are in the backup store.
     void awaitArchived(long revision) {
         await("revision %d archived".formatted(revision))
                 .atMost(DEADLINE)
@@ -126,7 +126,7 @@ final class Watched implements AutoCloseable {
                 .isGreaterThanOrEqualTo(revision);
     }
 
-    /// Archives no more; what was received is in the store then.
+    /// Stops the archiver after it has uploaded all received changes.
     void archiveNoMore() throws InterruptedException {
         archiver.archiver().stop();
         thread.join();

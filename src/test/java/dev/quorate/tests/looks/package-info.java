@@ -1,4 +1,4 @@
-/// Looks inside what is kept, of real clusters: history, deletions, single keys, drills.
+/// End-to-end tests of backup inspection, key restores, drills and the runbook.
 @NullMarked
 package dev.quorate.tests.looks;
 

@@ -29,33 +29,32 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 
-/// Somebody has a writer's credentials for the store, and not the cluster's key. What commands say
-/// then: the object is named, nothing of it is restored, and what is offered instead is what the
-/// cluster had.
+/// Tests an attacker who can write to the backup store but does not have the cluster's signing key.
+/// Commands must report the tampered object, restore nothing from it, and suggest a point that
+/// matches the cluster's real data.
 ///
-/// The store has a snapshot at revision 2, another at 4, and a segment for each of the revisions 2
-/// to 5.
+/// The store has snapshots at revisions 2 and 4, and one segment for each revision from 2 to 5.
 class AttackIT {
     private static final String VERSION = "3.6.16";
-    private static final SigningKey STRANGER = SigningKey.create();
+    private static final SigningKey FOREIGN_KEY = SigningKey.create();
 
     private static final JsonMapper JSON =
             JsonMapper.builder().enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS).build();
 
-    private static final Map<Long, List<String>> TRUTHS = new HashMap<>();
+    private static final Map<Long, List<String>> EXPECTED = new HashMap<>();
 
     @TempDir private static Path root;
     private static PointBench bench;
     private static Path store;
-    private static Path kept;
-    private static Path strangers;
+    private static Path pristine;
+    private static Path foreignStore;
     private static String older = "";
     private static String newer = "";
     private static long last;
     private static int files;
 
     @BeforeAll
-    static void twoBackupsAndTheChangesBehindThem() throws Exception {
+    static void createTwoBackupsAndArchive() throws Exception {
         bench = PointBench.start(root.resolve("home"), VERSION);
         store = bench.manager.home().resolve("store/dev");
         change("one");
@@ -65,25 +64,25 @@ class AttackIT {
         newer = backUp(bench.manager);
         last = change("four");
         bench.archiveNoMore();
-        kept = root.resolve("kept");
-        copy(store, kept);
+        pristine = root.resolve("pristine");
+        copy(store, pristine);
 
-        var other = PointBench.start(root.resolve("stranger"), VERSION);
+        var other = PointBench.start(root.resolve("attacker"), VERSION);
         try (other) {
             for (var value : List.of("a", "b", "c", "d", "e", "f", "g")) {
                 other.awaitArchived(other.change("put", "planted", value));
             }
             backUp(other.manager);
             other.archiveNoMore();
-            strangers = root.resolve("strangers");
-            copy(other.manager.home().resolve("store/dev"), strangers);
+            foreignStore = root.resolve("foreign");
+            copy(other.manager.home().resolve("store/dev"), foreignStore);
         }
     }
 
     private static long change(String value) throws Exception {
         var revision = bench.change("put", "key", value);
         bench.awaitArchived(revision);
-        TRUTHS.put(revision, bench.pairs("dev"));
+        EXPECTED.put(revision, bench.pairs("dev"));
         return revision;
     }
 
@@ -95,13 +94,13 @@ class AttackIT {
     }
 
     @BeforeEach
-    void asItWas() throws IOException {
+    void resetStore() throws IOException {
         DurableFiles.deleteTree(store);
-        copy(kept, store);
+        copy(pristine, store);
     }
 
     @AfterAll
-    static void end() throws Exception {
+    static void tearDown() throws Exception {
         bench.close();
     }
 
@@ -141,22 +140,24 @@ class AttackIT {
         return by.run(command.toArray(String[]::new));
     }
 
-    /// @return the revision that came back, with every key as the cluster had it
-    private static long expectTruth(InProcessCli by, String... target) throws Exception {
+    /// Restores, and asserts that every key matches the source cluster.
+    ///
+    /// @return the restored revision
+    private static long expectRestored(InProcessCli by, String... target) throws Exception {
         var restored = restore(by, target).expect(0).json();
         long revision = restored.path("verification").path("revision").asLong();
         assertThat(PointBench.pairs(Path.of(restored.path("file").asString()), 0))
-                .isEqualTo(TRUTHS.get(revision))
+                .isEqualTo(EXPECTED.get(revision))
                 .isNotEmpty();
         return revision;
     }
 
-    private static long expectTruth(String... target) throws Exception {
-        return expectTruth(bench.manager, target);
+    private static long expectRestored(String... target) throws Exception {
+        return expectRestored(bench.manager, target);
     }
 
-    /// That a look at the store names it, and offers something that is as it was.
-    private static JsonNode expectNamed(String object, String problem) throws Exception {
+    /// Asserts that verification reports the object and suggests an intact backup.
+    private static JsonNode expectReported(String object, String problem) throws Exception {
         var found =
                 bench.manager
                         .run("backup", "verify", "--all", "-c", "dev", "-o", "json")
@@ -168,14 +169,14 @@ class AttackIT {
                     assertThat(item.path("id").asString()).contains(object);
                     assertThat(item.path("problem").asString()).contains(problem);
                 });
-        expectTruth("--to-snapshot", found.path("newestGood").asString());
+        expectRestored("--to-snapshot", found.path("newestGood").asString());
         return found;
     }
 
-    private static void expectOfferedInsteadOfTheLatest(long revision) throws Exception {
+    private static void expectSuggestedInsteadOfLatest(long revision) throws Exception {
         restore(bench.manager, "--latest")
                 .expectRefusal(13, "cannot restore the latest point", "--to-revision " + revision);
-        assertThat(expectTruth("--to-revision", "" + revision)).isEqualTo(revision);
+        assertThat(expectRestored("--to-revision", "" + revision)).isEqualTo(revision);
     }
 
     private static Path snapshot(String id) throws IOException {
@@ -186,7 +187,7 @@ class AttackIT {
         }
     }
 
-    /// The segment that begins with a revision.
+    /// Returns the segment that starts at a revision.
     private static Path segment(Path of, long revision) throws IOException {
         try (var found = Files.walk(of.resolve("log"))) {
             return found.filter(file ->
@@ -201,66 +202,66 @@ class AttackIT {
                 Files.readAllBytes(document), new TypeReference<TreeMap<String, Object>>() {});
     }
 
-    /// Signs as `docs/formats.md` says, with another key.
+    /// Signs as described in `docs/formats.md`, with the attacker's key.
     private static byte[] signed(Map<String, ?> content) {
         var fields = new TreeMap<String, Object>(content);
         fields.remove("signature");
         fields.put(
                 "signer",
                 Map.of(
-                        "publicKey", STRANGER.verifyingKey().toBase64(),
-                        "fingerprint", STRANGER.verifyingKey().fingerprint()));
-        var signature = STRANGER.sign(JSON.writeValueAsBytes(fields));
+                        "publicKey", FOREIGN_KEY.verifyingKey().toBase64(),
+                        "fingerprint", FOREIGN_KEY.verifyingKey().fingerprint()));
+        var signature = FOREIGN_KEY.sign(JSON.writeValueAsBytes(fields));
         fields.put("signature", Base64.getEncoder().encodeToString(signature));
         return JSON.writeValueAsBytes(fields);
     }
 
     @Test
-    void aClusterOfAStrangerBesideOursIsNeverTakenForIt() throws Exception {
+    void neverRestoresForeignLineage() throws Exception {
         for (var part : List.of("snapshots", "log", "lineages")) {
-            copy(strangers.resolve(part), store.resolve(part));
+            copy(foreignStore.resolve(part), store.resolve(part));
         }
 
-        assertThat(expectTruth("--latest")).isEqualTo(last);
-        expectNamed("-", "signed by another key");
-        assertThat(expectTruth("--latest")).isEqualTo(last);
+        assertThat(expectRestored("--latest")).isEqualTo(last);
+        expectReported("-", "signed by another key");
+        assertThat(expectRestored("--latest")).isEqualTo(last);
     }
 
     @Test
-    void aCardOfAStrangerKeepsNobodyFromOurBackups() throws Exception {
+    void foreignClusterRecordDoesNotBlockBackupCommands() throws Exception {
         for (var planted :
-                List.of(Files.readAllBytes(strangers.resolve("cluster.json")), new byte[] {1})) {
+                List.of(Files.readAllBytes(foreignStore.resolve("cluster.json")), new byte[] {1})) {
             replace(store.resolve("cluster.json"), planted);
 
-            expectNamed("cluster.json", "");
+            expectReported("cluster.json", "");
             bench.manager.succeed("backup", "hold", older, "-c", "dev");
         }
     }
 
     @Test
-    void aHoldOfAStrangerIsNamedAndHoldsNothing() throws Exception {
+    void reportsAndIgnoresForeignHold() throws Exception {
         replace(
                 snapshot(older).resolve("hold.json"),
                 signed(Map.of("format", 1, "id", older, "reason", "planted")));
 
-        expectNamed("hold.json", "signed by another key");
+        expectReported("hold.json", "signed by another key");
         assertThat(bench.manager.run("backup", "list", "-c", "dev").expect(3).err())
                 .contains("hold.json");
     }
 
     @Test
-    void aManifestThatAStrangerSignedAnewIsRefused() throws Exception {
+    void refusesManifestResignedWithForeignKey() throws Exception {
         var manifest = snapshot(newer).resolve("manifest.json");
         replace(manifest, signed(read(manifest)));
 
         restore(bench.manager, "--to-snapshot", newer)
                 .expectRefusal(12, "signed by the untrusted key", "--to-snapshot " + older);
-        assertThat(expectTruth("--latest")).isEqualTo(last);
-        expectNamed(newer, "signed by another key");
+        assertThat(expectRestored("--latest")).isEqualTo(last);
+        expectReported(newer, "signed by another key");
     }
 
     @Test
-    void aManifestThatWasChangedIsRefused() throws Exception {
+    void refusesModifiedManifest() throws Exception {
         var manifest = snapshot(newer).resolve("manifest.json");
         var fields = read(manifest);
         fields.put("suspicions", List.of("none"));
@@ -268,12 +269,12 @@ class AttackIT {
 
         restore(bench.manager, "--to-snapshot", newer)
                 .expectRefusal(13, "invalid signature", "--to-snapshot " + older);
-        assertThat(expectTruth("--latest")).isEqualTo(last);
-        expectNamed(newer, "");
+        assertThat(expectRestored("--latest")).isEqualTo(last);
+        expectReported(newer, "");
     }
 
     @Test
-    void aManifestWithoutASignatureIsRefused() throws Exception {
+    void refusesUnsignedManifest() throws Exception {
         var manifest = snapshot(newer).resolve("manifest.json");
         var fields = read(manifest);
         fields.remove("signature");
@@ -281,35 +282,35 @@ class AttackIT {
 
         restore(bench.manager, "--to-snapshot", newer)
                 .expectRefusal(13, "not signed", "--to-snapshot " + older);
-        assertThat(expectTruth("--latest")).isEqualTo(last);
-        expectNamed(newer, "not signed");
+        assertThat(expectRestored("--latest")).isEqualTo(last);
+        expectReported(newer, "not signed");
     }
 
     @Test
-    void theDataOfAnotherBackupIsRefusedAndAnOlderOneOffered() throws Exception {
+    void refusesSwappedSnapshotDataAndSuggestsOlderBackup() throws Exception {
         replace(
                 snapshot(newer).resolve("data.zst"),
                 Files.readAllBytes(snapshot(older).resolve("data.zst")));
 
         restore(bench.manager, "--to-snapshot", newer)
                 .expectRefusal(13, newer, "use backup " + older);
-        var found = expectNamed(newer, "data.zst");
+        var found = expectReported(newer, "data.zst");
         assertThat(found.path("newestGood").asString()).isEqualTo(older);
-        // From now on another way is taken.
-        assertThat(expectTruth("--latest")).isEqualTo(last);
+        // Later restores avoid the corrupt backup.
+        assertThat(expectRestored("--latest")).isEqualTo(last);
     }
 
     @Test
-    void anOldBackupUnderALaterTimeIsNoNewerOne() throws Exception {
+    void ignoresOldBackupCopiedUnderLaterTime() throws Exception {
         var later = "%020d-20990102T030405.678Z".formatted(last + 7);
         copy(snapshot(older), snapshot(older).resolveSibling(later));
 
-        assertThat(expectTruth("--latest")).isEqualTo(last);
-        expectNamed(later, "stored under the wrong name");
+        assertThat(expectRestored("--latest")).isEqualTo(last);
+        expectReported(later, "stored under the wrong name");
     }
 
     @Test
-    void aBackupOfAStrangerWithTheIdOfOursDoesNotHideIt() throws Exception {
+    void foreignBackupWithSameIdDoesNotHideOriginal() throws Exception {
         var ours = snapshot(newer);
         var lineage = "00000000000000ff-ffff";
         var fields = read(ours.resolve("manifest.json"));
@@ -320,16 +321,16 @@ class AttackIT {
         copy(ours, planted);
         replace(planted.resolve("manifest.json"), signed(fields));
 
-        assertThat(expectTruth("--to-snapshot", newer)).isEqualTo(last - 1);
-        expectNamed(newer, "signed by another key");
+        assertThat(expectRestored("--to-snapshot", newer)).isEqualTo(last - 1);
+        expectReported(newer, "signed by another key");
     }
 
     @Test
-    void aSegmentOfAStrangerInThePlaceOfOursIsNotRead() throws Exception {
-        replace(segment(store, last), Files.readAllBytes(segment(strangers, last)));
+    void refusesForeignSegment() throws Exception {
+        replace(segment(store, last), Files.readAllBytes(segment(foreignStore, last)));
 
-        expectNamed(segment(store, last).getFileName().toString(), "");
-        expectOfferedInsteadOfTheLatest(last - 1);
+        expectReported(segment(store, last).getFileName().toString(), "");
+        expectSuggestedInsteadOfLatest(last - 1);
         restore(bench.manager, "--to-revision", "" + last)
                 .expectRefusal(
                         13,
@@ -338,15 +339,15 @@ class AttackIT {
     }
 
     @Test
-    void aSegmentOfOursInThePlaceOfAnotherIsNotRead() throws Exception {
+    void refusesSegmentStoredUnderWrongName() throws Exception {
         replace(segment(store, last), Files.readAllBytes(segment(store, last - 1)));
 
-        expectNamed(segment(store, last).getFileName().toString(), "");
-        expectOfferedInsteadOfTheLatest(last - 1);
+        expectReported(segment(store, last).getFileName().toString(), "");
+        expectSuggestedInsteadOfLatest(last - 1);
     }
 
     @Test
-    void aGapThatAStrangerRecordedExplainsNothing() throws Exception {
+    void foreignGapRecordDoesNotHideMissingSegment() throws Exception {
         var segment = segment(store, last - 1);
         var lineage = Objects.requireNonNull(segment.getParent()).getFileName().toString();
         Files.delete(segment);
@@ -369,29 +370,29 @@ class AttackIT {
                                 "recordedAt",
                                 "2026-01-02T03:04:05Z")));
 
-        expectNamed("log/", "missing");
-        expectNamed("gaps/", "not signed by the cluster's key");
-        assertThat(expectTruth("--latest")).isEqualTo(last);
+        expectReported("log/", "missing");
+        expectReported("gaps/", "not signed by the cluster's key");
+        assertThat(expectRestored("--latest")).isEqualTo(last);
     }
 
     @Test
-    void aStoreThatWasSetBackIsNamedBeforeAnythingIsRestored() throws Exception {
+    void reportsRolledBackStoreBeforeRestoring() throws Exception {
         DurableFiles.deleteTree(snapshot(newer));
         Files.delete(segment(store, last));
         Files.delete(segment(store, last - 1));
 
-        expectOfferedInsteadOfTheLatest(last - 2);
+        expectSuggestedInsteadOfLatest(last - 2);
         assertThat(restore(bench.manager, "--to-revision", "" + (last - 2)).err())
                 .contains("the store was rolled back");
-        expectNamed(newer, "rolled back");
-        expectNamed("log/", "rolled back");
+        expectReported(newer, "rolled back");
+        expectReported("log/", "rolled back");
     }
 
     @Test
-    void whatAStrangerSaysOfABackupNeitherDamnsNorProvesIt() throws Exception {
+    void foreignVerificationRecordsDoNotChangeLevel() throws Exception {
         for (var level : List.of("corrupt", "restored")) {
             var manifest = read(snapshot(newer).resolve("manifest.json"));
-            var proof =
+            var verification =
                     new TreeMap<String, Object>(
                             Map.of(
                                     "format",
@@ -415,10 +416,10 @@ class AttackIT {
                     store.resolve("verifications")
                             .resolve(store.resolve("snapshots").relativize(folder))
                             .resolve(level + "-20990102T030405.678Z.json"),
-                    signed(proof));
+                    signed(verification));
         }
 
-        assertThat(expectTruth("--to-snapshot", newer)).isEqualTo(last - 1);
+        assertThat(expectRestored("--to-snapshot", newer)).isEqualTo(last - 1);
         var listed = bench.manager.succeed("backup", "list", "-c", "dev", "-o", "json").json();
         assertThat(listed.path("items").valueStream())
                 .filteredOn(item -> item.path("id").asString().equals(newer))
@@ -426,22 +427,22 @@ class AttackIT {
                 .satisfies(item ->
                         assertThat(item.path("verification").path("level").asString())
                                 .isNotIn("corrupt", "restored"));
-        expectNamed("restored-20990102T030405.678Z.json", "signed by another key");
+        expectReported("restored-20990102T030405.678Z.json", "signed by another key");
     }
 
     @Test
-    void aManagerThatNeverSawTheClusterBelievesTheKeyThatAPersonNames() throws Exception {
+    void newManagerTrustsOnlyKeyGivenWithTrustOption() throws Exception {
         var signer = (Map<?, ?>) read(snapshot(newer).resolve("manifest.json")).get("signer");
         var fingerprint = String.valueOf(Objects.requireNonNull(signer).get("fingerprint"));
         for (var part : List.of("snapshots", "log", "lineages", "cluster.json")) {
-            copy(strangers.resolve(part), store.resolve(part));
+            copy(foreignStore.resolve(part), store.resolve(part));
         }
         var elsewhere = new InProcessCli(root.resolve("elsewhere"));
         var there = "file://" + store.getParent();
 
         restore(elsewhere, "--latest", "--store", there)
                 .expectRefusal(12, "signed by the untrusted key");
-        assertThat(expectTruth(elsewhere, "--latest", "--store", there, "--trust", fingerprint))
+        assertThat(expectRestored(elsewhere, "--latest", "--store", there, "--trust", fingerprint))
                 .isEqualTo(last);
     }
 }

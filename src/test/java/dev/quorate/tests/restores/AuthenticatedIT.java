@@ -10,14 +10,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
 
-/// With authentication on, etcd asks for a role where the archive watches, hashes and lists leases.
+/// Tests archiving with authentication enabled, where watches, HashKV and listing leases require a
+/// role.
 @Tag("full")
 class AuthenticatedIT {
     @TempDir private Path root;
 
     @ParameterizedTest
     @ValueSource(strings = {"3.4.23", "3.5.35", "3.6.16", "3.7.3"})
-    void changesAndLeasesAreArchivedProvenAndComeBack(String version) throws Exception {
+    void archivesVerifiesAndRestoresChangesAndLeases(String version) throws Exception {
         try (var bench = PointBench.start(root.resolve("home"), version)) {
             bench.archiveNoMore();
             for (var user : new String[] {"root", "quorate"}) {
@@ -30,7 +31,7 @@ class AuthenticatedIT {
             bench.grant(7, 1800);
             bench.awaitArchived(bench.change("put", "leased", "first", "--lease", "7"));
             long revision = bench.change("put", "leased", "wanted", "--lease", "7");
-            var truth = bench.pairs("dev");
+            var expected = bench.pairs("dev");
             bench.awaitArchived(bench.change("put", "leased", "too late"));
 
             bench.manager.succeed(
@@ -46,19 +47,19 @@ class AuthenticatedIT {
                     "1",
                     "--yes");
             try {
-                assertThat(bench.pairs("again")).isEqualTo(truth);
+                assertThat(bench.pairs("again")).isEqualTo(expected);
                 assertThat(bench.grantedSeconds("again", 7)).isEqualTo(1800);
             } finally {
                 bench.manager.succeed("cluster", "destroy", "again", "--confirm", "again");
             }
-            await("a sample in the archive that proves the snapshot")
+            await("an archived HashKV sample that verifies the snapshot")
                     .atMost(PointBench.DEADLINE)
-                    .until(() -> provenAfterAChange(bench), "hashkv"::equals);
+                    .until(() -> verifyAfterChange(bench), "hashkv"::equals);
         }
     }
 
-    /// A sample comes into the store with the next change.
-    private static String provenAfterAChange(PointBench bench) throws Exception {
+    /// Makes a change first, because samples are uploaded with the next change.
+    private static String verifyAfterChange(PointBench bench) throws Exception {
         bench.awaitArchived(bench.change("put", "any", "1"));
         var verified =
                 bench.manager.succeed(

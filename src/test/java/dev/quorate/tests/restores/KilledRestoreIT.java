@@ -21,21 +21,21 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// `restore run` killed with SIGKILL at one line of its journal after the other. Run again, the
-/// same command makes one cluster with all that was acknowledged before the backup, and nobody is
-/// left over.
+/// Kills `restore run` with SIGKILL at each journal line in turn. Rerunning the command must
+/// produce one cluster with all writes that were acknowledged before the backup, and leave no stray
+/// processes.
 class KilledRestoreIT {
     private static final String VERSION = "3.6.16";
 
-    /// What a restore that nobody kills writes into its journal is a few lines more: at the last
-    /// ones it may have ended before it is killed.
+    /// Slightly fewer lines than a complete restore writes. At the last lines, the restore could
+    /// finish before it is killed.
     private static final int LINES = 18;
 
     @RegisterExtension private static final Quorate QUORATE = Quorate.forTheClass();
 
     private static RecordingWriter writer;
 
-    /// What comes back is destroyed before: only the store has it.
+    /// Destroys the source cluster, so that the data exists only in the backup store.
     @BeforeAll
     static void backUpAndDestroy() throws Exception {
         var source = QUORATE.create("source", 1, VERSION);
@@ -47,12 +47,12 @@ class KilledRestoreIT {
     }
 
     @AfterAll
-    static void end() {
+    static void tearDown() {
         writer.close();
     }
 
     @Test
-    void goesOnWithWhatItHadDecidedAlthoughThereIsANewerBackup() throws Exception {
+    void resumesWithOriginalTargetDespiteNewerBackup() throws Exception {
         var source = QUORATE.create("growing", 1, VERSION);
         source.etcdctl(source.endpoints().getFirst(), "put", "old", "1");
         QUORATE.succeed("backup", "now", "-c", "growing");
@@ -82,10 +82,10 @@ class KilledRestoreIT {
                 .toArray(String[]::new);
     }
 
-    /// Before there is a journal, a restore fetches the backup.
+    /// Line 0 covers the download, which happens before the journal exists.
     @Tag("full")
     @Test
-    void aKilledRestoreMakesOneClusterWhenItIsRunAgain() throws Exception {
+    void rerunAfterKillCreatesExactlyOneCluster() throws Exception {
         for (var lines = 0; lines < LINES; lines++) {
             killRestore(lines);
         }

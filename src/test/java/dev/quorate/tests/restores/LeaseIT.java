@@ -12,25 +12,25 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 
-/// No change tells that a lease was granted or revoked, nor for how long.
+/// Tests lease restores. Watch events do not report grants, revocations or TTLs.
 class LeaseIT {
     @TempDir private Path root;
 
     @Test
-    void aLeaseWithoutAKeyComesBackForAsLongAsItLived() throws Exception {
+    void restoresLeaseWithoutKeysUntilItIsRevoked() throws Exception {
         try (var bench = PointBench.start(root.resolve("home"), "3.6.16")) {
-            var kept = grant(bench, 1800);
+            var retained = grant(bench, 1800);
             var revoked = grant(bench, 900);
-            awaitRestored(bench, Map.of(kept, 1800L, revoked, 900L));
+            awaitRestored(bench, Map.of(retained, 1800L, revoked, 900L));
 
             bench.etcdctl("lease", "revoke", Long.toHexString(revoked));
 
-            awaitRestored(bench, Map.of(kept, 1800L));
+            awaitRestored(bench, Map.of(retained, 1800L));
         }
     }
 
     @Test
-    void aLeaseThatWasGrantedAnewSinceTheSnapshotComesBackWithItsNewTime() throws Exception {
+    void restoresRegrantedLeaseWithNewTtl() throws Exception {
         try (var bench = PointBench.start(root.resolve("home"), "3.6.16")) {
             bench.grant(7, 900);
             bench.change("put", "leader", "one", "--lease", "7");
@@ -46,11 +46,12 @@ class LeaseIT {
     }
 
     private static long grant(PointBench bench, int seconds) throws Exception {
-        var told = bench.etcdctl("lease", "grant", "" + seconds);
-        return Long.parseUnsignedLong(told.split(" ", -1)[1], 16);
+        var output = bench.etcdctl("lease", "grant", "" + seconds);
+        return Long.parseUnsignedLong(output.split(" ", -1)[1], 16);
     }
 
-    /// The archive learns of leases now and then, and has it with the next change.
+    /// Retries, because the archiver polls leases periodically and uploads them with the next
+    /// change.
     private void awaitRestored(PointBench bench, Map<Long, Long> leases) {
         await(leases.toString())
                 .atMost(PointBench.DEADLINE)

@@ -23,25 +23,25 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 
-/// Faults that the leading backup tool for etcd was found to have, as what goes right here: those
-/// that need real members. `docs/reference/peer-faults.md` has all of them.
+/// Tests failures reported in another etcd backup tool, for the cases that need real members.
+/// `docs/reference/peer-faults.md` lists all cases.
 class PeersFaultsIT {
     private static final String VERSION = "3.6.16";
 
-    /// Shorter than a restore on a machine that is busy, and long enough to take a backup in.
+    /// Shorter than a restore on a busy machine, but long enough to take a backup.
     private static final String TTL_SECONDS = "6";
 
     @TempDir private static Path root;
     private static PointBench bench;
 
     @BeforeAll
-    static void aClusterWhoseChangesAreArchived() throws Exception {
+    static void startArchivedCluster() throws Exception {
         bench = PointBench.start(root.resolve("home"), VERSION);
         bench.awaitArchived(bench.change("put", "first", "1"));
     }
 
     @AfterAll
-    static void end() throws Exception {
+    static void tearDown() throws Exception {
         bench.close();
     }
 
@@ -62,17 +62,17 @@ class PeersFaultsIT {
         return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /// A key under a lease that still lives at the last revision, with a backup between the two.
+    /// A key whose lease is still alive at revision `last`, with a backup between `put` and `last`.
     private record Leased(String id, long put, long last) {
-        /// On a machine that is busy it may have run out before.
+        /// Retries, because the lease may expire too early on a busy machine.
         static Leased session() {
             return await("a lease that outlives a backup")
                     .atMost(PointBench.DEADLINE)
-                    .until(Leased::tried, Optional::isPresent)
+                    .until(Leased::attempt, Optional::isPresent)
                     .orElseThrow();
         }
 
-        private static Optional<Leased> tried() throws Exception {
+        private static Optional<Leased> attempt() throws Exception {
             var id = lease(TTL_SECONDS);
             var put = bench.change("put", "session", "live", "--lease=" + id);
             bench.manager.succeed("backup", "now", "-c", "dev");
@@ -84,7 +84,7 @@ class PeersFaultsIT {
     }
 
     @Test
-    void aLeaseThatRunsOutWhileARestoreIsUnderWayNeitherFailsNorChangesIt() throws Exception {
+    void leaseExpiryDuringRestoreDoesNotAffectResult() throws Exception {
         var leased = Leased.session();
         var last = leased.last();
         bench.awaitArchived(last);
@@ -101,8 +101,8 @@ class PeersFaultsIT {
                                 .endsWith("lease " + Long.parseLong(leased.id(), 16)));
         assertThat(restored.path("verification").path("revision").asLong()).isEqualTo(last);
         assertThat(restored.path("verification").path("equal").asBoolean()).isTrue();
-        // The lease is a living one: it runs out where the key was restored, too.
-        await("the end of the lease")
+        // The restored lease is active, so it also expires in the new cluster.
+        await("the lease expires")
                 .atMost(PointBench.DEADLINE)
                 .pollInterval(Duration.ofMillis(200))
                 .until(() ->
@@ -112,7 +112,7 @@ class PeersFaultsIT {
     }
 
     @Test
-    void aKeyThatWasPutUnderALeaseAfterTheSnapshotKeepsIt() throws Exception {
+    void keyAttachedToLeaseAfterSnapshotKeepsLease() throws Exception {
         bench.manager.succeed("backup", "now", "-c", "dev");
         var lease = lease("3600");
         var put = bench.change("put", "first", "2", "--lease=" + lease);
@@ -128,10 +128,10 @@ class PeersFaultsIT {
                                 .endsWith("lease " + Long.parseLong(lease, 16)));
     }
 
-    /// A watch does not tell of users, so the archiver asks for them now and then.
+    /// Watches do not report user changes, so the archiver polls for them.
     @Test
     @Tag("full")
-    void usersThatWereMadeAfterTheSnapshotHaveAnotherOneTaken() throws Exception {
+    void addingUserTriggersNewSnapshot() throws Exception {
         bench.manager.succeed("backup", "now", "-c", "dev");
         var before = backups();
         bench.etcdctl("user", "add", "carla:secret");
@@ -164,11 +164,10 @@ class PeersFaultsIT {
                 .size();
     }
 
-    /// Of a cluster that takes more than etcd does by itself: a message of its watch is then longer
-    /// than the 4 MiB that gRPC takes by itself.
+    /// Raises etcd's request limit, so that a watch response exceeds gRPC's default limit of 4 MiB.
     @Test
     @Tag("full")
-    void aValueOfFiveMegabytesComesBackLikeAnyOther() throws Exception {
+    void restoresFiveMegabyteValue() throws Exception {
         var home = Files.createDirectory(root.resolve("large"));
         var file =
                 Files.writeString(
@@ -194,8 +193,8 @@ class PeersFaultsIT {
         try (var large = PointBench.start(home, VERSION, "-f", file.toString())) {
             large.awaitArchived(large.put("large", value));
             large.awaitArchived(large.change("put", "after", "1"));
-            var truth = large.pairs("dev");
-            assertThat(truth)
+            var expected = large.pairs("dev");
+            assertThat(expected)
                     .anyMatch(pair -> pair.contains(Base64.getEncoder().encodeToString(value)));
 
             large.manager.succeed(
@@ -210,19 +209,19 @@ class PeersFaultsIT {
                     "1",
                     "--yes");
 
-            assertThat(large.pairs("again")).isEqualTo(truth);
+            assertThat(large.pairs("again")).isEqualTo(expected);
         }
     }
 
     @Test
-    void aRestoreThatFailsLeavesNothingThatEtcdWouldStartFrom() throws Exception {
+    void failedRestoreLeavesNoDataDirectoryOrFile() throws Exception {
         bench.manager.succeed("backup", "now", "-c", "dev");
         var last = bench.change("put", "half", incompressible());
         bench.awaitArchived(last);
         var segment = bench.segment(last);
-        var whole = Files.readAllBytes(segment);
-        var damaged = whole.clone();
-        damaged[whole.length / 2] ^= 1;
+        var intact = Files.readAllBytes(segment);
+        var damaged = intact.clone();
+        damaged[intact.length / 2] ^= 1;
         replace(segment, damaged);
         var file = root.resolve("half.db");
         try {
@@ -238,13 +237,13 @@ class PeersFaultsIT {
                 }
             }
         } finally {
-            replace(segment, whole);
+            replace(segment, intact);
         }
         restore(last, "--as", "half", "--local", "1").expect(0);
         bench.manager.succeed("cluster", "destroy", "half", "--confirm", "half");
     }
 
-    /// So that the middle of the segment is that of its body.
+    /// Returns a value large enough that the middle of the segment file is in its body.
     private static String incompressible() {
         return new Random(7)
                 .ints(2_000, 'a', 'z')
@@ -258,7 +257,7 @@ class PeersFaultsIT {
     }
 
     @Test
-    void aRestoreFromAnEmptyOrMistypedStoreFails() throws Exception {
+    void restoreFromEmptyOrMistypedStoreFails() throws Exception {
         var empty = "file://" + Files.createDirectory(root.resolve("empty"));
         var mistyped = "file://" + root.resolve("mistyped");
 

@@ -49,12 +49,12 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
-/// A cluster by the name of `dev` whose changes are archived, and what it had itself at many
-/// revisions: that is the model that restores are held against.
+/// Runs an archived cluster named `dev`, and records its keys at many revisions as the expected
+/// results of restores.
 final class PointBench implements AutoCloseable {
     static final Duration DEADLINE = Duration.ofSeconds(90);
 
-    /// Everything happens sooner than a person would want it, and HashKV is sampled all the time.
+    /// Uses intervals much shorter than in production, and samples HashKV continuously.
     private static final ArchiveSettings SETTINGS =
             ArchiveSettings.DEFAULT
                     .withFlush(Duration.ofMillis(150), 16 << 10)
@@ -71,9 +71,9 @@ final class PointBench implements AutoCloseable {
     private final BackupStore store;
     private @Nullable Archiving archiving;
 
-    /// What the cluster had right after a revision.
+    /// The cluster's keys at one revision.
     ///
-    /// @param pairs as [#pairs] gives them
+    /// @param pairs in the format of [#pairs]
     record Truth(long revision, List<String> pairs) {}
 
     private record Archiving(ClusterArchiver archiver, Thread thread) {}
@@ -91,7 +91,7 @@ final class PointBench implements AutoCloseable {
         return start(home, version, "--local", "1", "--etcd-version", version);
     }
 
-    /// @param create how the cluster is created
+    /// @param create options for `cluster create`
     static PointBench start(Path home, String version, String... create) throws Exception {
         var manager = new InProcessCli(home);
         var command = new ArrayList<>(List.of("cluster", "create", "dev"));
@@ -108,7 +108,7 @@ final class PointBench implements AutoCloseable {
         return Cluster.open(home, home.cluster(name).orElseThrow(), InstantSource.system());
     }
 
-    /// Archives from here on.
+    /// Starts the archiver.
     void archive() throws Exception {
         var archiver =
                 ClusterArchiver.of(
@@ -134,7 +134,7 @@ final class PointBench implements AutoCloseable {
                 .until(() -> archiver.archiver().status().state() == State.STREAMING);
     }
 
-    /// What was received is published before this returns.
+    /// Stops the archiver after it has uploaded all received changes.
     void archiveNoMore() throws InterruptedException {
         if (archiving != null) {
             archiving.archiver().archiver().stop();
@@ -145,14 +145,17 @@ final class PointBench implements AutoCloseable {
     }
 
     void awaitArchived(long revision) {
-        var now = Objects.requireNonNull(archiving, "nobody archives").archiver().archiver();
+        var now =
+                Objects.requireNonNull(archiving, "the archiver is not running")
+                        .archiver()
+                        .archiver();
         await("revision %d archived".formatted(revision))
                 .atMost(DEADLINE)
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> now.status().archivedRevision() >= revision);
     }
 
-    /// Random changes, and after every few of them the truth.
+    /// Makes random changes, and records the cluster's keys at regular intervals.
     void play(long seed, int changes, int every) throws Exception {
         try (var random = RandomChanges.of(endpoint(cluster), Cluster.tls(cluster.pki()), seed)) {
             for (int i = 1; i <= changes; i++) {
@@ -176,7 +179,7 @@ final class PointBench implements AutoCloseable {
         return new Etcdctl(programs, Cluster.tls(of.pki())).run(endpoint(of), "", arguments);
     }
 
-    /// Grants a lease under an id of the client's choice, which etcdctl cannot.
+    /// Grants a lease with a given ID, which etcdctl cannot do.
     void grant(long lease, long seconds) throws IOException {
         var tls = Cluster.tls(cluster.pki());
         var channel =
@@ -201,14 +204,14 @@ final class PointBench implements AutoCloseable {
         }
     }
 
-    /// Runs etcdctl on another cluster of this manager.
+    /// Runs etcdctl against another cluster in the same state directory.
     String etcdctlOf(String name, String... arguments) throws Exception {
         try (var other = open(manager.home(), name)) {
             return etcdctl(other, arguments);
         }
     }
 
-    /// Writes a value that no command line takes.
+    /// Writes a value that is too large for a command line.
     ///
     /// @return its revision
     long put(String key, byte[] value) throws Exception {
@@ -218,7 +221,7 @@ final class PointBench implements AutoCloseable {
         }
     }
 
-    /// Makes one change and gives its revision.
+    /// Makes one change and returns its revision.
     long change(String... arguments) throws Exception {
         var command = new ArrayList<>(List.of(arguments));
         command.addAll(List.of("-w", "json"));
@@ -228,7 +231,7 @@ final class PointBench implements AutoCloseable {
                 .asLong();
     }
 
-    /// All keys of another cluster of this manager, in etcd's own words.
+    /// Returns all keys of the named cluster, as reported by etcdctl.
     List<String> pairs(String name) throws Exception {
         try (var other = open(manager.home(), name)) {
             return pairs(other);
@@ -244,7 +247,7 @@ final class PointBench implements AutoCloseable {
                 .toList();
     }
 
-    /// @return how many seconds a lease of another cluster was granted for
+    /// Returns the granted TTL of a lease in the named cluster.
     long grantedSeconds(String name, long lease) throws Exception {
         try (var other = open(manager.home(), name)) {
             return JSON.readTree(
@@ -276,7 +279,7 @@ final class PointBench implements AutoCloseable {
                 .formatted(key, value, created, modified, version, lease);
     }
 
-    /// All keys that are alive in a file at a revision of it; 0 for its last.
+    /// Returns the live keys in a snapshot file at a revision; 0 means the last revision.
     static List<String> pairs(Path file, long revision) throws Exception {
         var pairs = new ArrayList<String>();
         try (var snapshot = SnapshotFile.open(file)) {
@@ -299,7 +302,8 @@ final class PointBench implements AutoCloseable {
         return Base64.getEncoder().encodeToString(bytes);
     }
 
-    /// The leases of a file that keys hang on, all of which it must have a record of.
+    /// Returns the leases that keys in a snapshot file use, and asserts that the file contains them
+    /// all.
     static Set<Long> leases(Path file) throws Exception {
         var used = new HashSet<Long>();
         var known = new HashSet<Long>();
@@ -319,13 +323,13 @@ final class PointBench implements AutoCloseable {
         return used;
     }
 
-    /// What restores draw from.
+    /// Opens the backups and the archive as a restore source.
     RestoreSource archived() throws IOException {
         var log = ChangeLog.open(store, "dev", cluster.pki().signer().verifyingKey());
         return new RestoreSource(BackupRepository.open(store, "dev"), log, log.catalog());
     }
 
-    /// The file of the segment that has a revision.
+    /// Returns the segment file that contains a revision.
     Path segment(long revision) throws IOException {
         var entry =
                 archived().catalog().segments().stream()
@@ -335,7 +339,7 @@ final class PointBench implements AutoCloseable {
         return manager.home().resolve("store").resolve(entry.key().text());
     }
 
-    /// The way to a revision.
+    /// Returns the backup and segments that restore a revision.
     RestoreChain route(long revision) throws IOException {
         var archive = archived();
         var holdings =

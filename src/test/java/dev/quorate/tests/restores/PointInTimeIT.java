@@ -40,8 +40,8 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/// Any revision of a cluster whose changes are archived, brought back by command and compared key
-/// by key with what the cluster itself had at it.
+/// Restores many revisions of an archived cluster through the CLI, and compares each result key by
+/// key with the cluster's data at that revision.
 class PointInTimeIT {
     private static final String VERSION = "3.6.16";
     private static final long BUMP = 1_000_000_000L;
@@ -66,7 +66,7 @@ class PointInTimeIT {
         bench.awaitArchived(bench.change("put", "last", "1"));
     }
 
-    /// Random changes with a snapshot amid them.
+    /// Makes random changes and takes a snapshot partway through.
     private static PointBench history(Path directory, String version, long seed) throws Exception {
         var started = PointBench.start(directory.resolve("home"), version);
         started.play(seed, CHANGES, 6);
@@ -77,7 +77,7 @@ class PointInTimeIT {
     }
 
     @AfterAll
-    static void end() throws Exception {
+    static void tearDown() throws Exception {
         bench.close();
     }
 
@@ -103,53 +103,54 @@ class PointInTimeIT {
         return restore(bench, "plan", arguments.toArray(String[]::new)).expect(0).json();
     }
 
-    private static PointBench.Truth truth(int number) {
+    private static PointBench.Truth expected(int number) {
         return bench.truths.get(number);
     }
 
     @Test
-    void everyRevisionComesBackAsItWas(@TempDir Path files) throws Exception {
-        everyRevisionComesBack(bench, files);
+    void restoresEveryRecordedRevisionExactly(@TempDir Path files) throws Exception {
+        expectEveryRevisionRestored(bench, files);
     }
 
-    private static void everyRevisionComesBack(PointBench on, Path files) throws Exception {
+    private static void expectEveryRevisionRestored(PointBench on, Path files) throws Exception {
         int leased = 0;
-        int proven = 0;
-        for (var truth : on.truths) {
-            var file = files.resolve(truth.revision() + ".db");
+        int verified = 0;
+        for (var expected : on.truths) {
+            var file = files.resolve(expected.revision() + ".db");
 
             var restored =
                     restore(
                                     on,
                                     "run",
                                     "--to-revision",
-                                    "" + truth.revision(),
+                                    "" + expected.revision(),
                                     "--to-file",
                                     file.toString())
                             .expect(0)
                             .json();
 
-            assertThat(PointBench.pairs(file, 0)).isEqualTo(truth.pairs());
+            assertThat(PointBench.pairs(file, 0)).isEqualTo(expected.pairs());
             assertThat(restored.path("verification").path("revision").asLong())
-                    .isEqualTo(truth.revision());
+                    .isEqualTo(expected.revision());
             assertThat(restored.path("verification").path("keys").asLong())
-                    .isEqualTo(truth.pairs().size());
+                    .isEqualTo(expected.pairs().size());
             leased += PointBench.leases(file).size();
-            proven += restored.path("verification").path("sample").isNull() ? 0 : 1;
+            verified += restored.path("verification").path("sample").isNull() ? 0 : 1;
         }
-        assertThat(leased).as("leases that came back").isPositive();
-        assertThat(proven).as("restores held against an answer of the cluster").isPositive();
+        assertThat(leased).as("restored leases").isPositive();
+        assertThat(verified).as("restores verified against a HashKV sample").isPositive();
         try (var left = Files.list(files)) {
             assertThat(left).hasSize(on.truths.size());
         }
     }
 
     @Test
-    void aClusterServesTheRevisionBeyondAllThatWereEverServed() throws Exception {
-        servesARevision(bench, truth(7));
+    void restoredClusterStartsAboveHighestSourceRevision() throws Exception {
+        expectClusterAtRevision(bench, expected(7));
     }
 
-    private static void servesARevision(PointBench on, PointBench.Truth truth) throws Exception {
+    private static void expectClusterAtRevision(PointBench on, PointBench.Truth expected)
+            throws Exception {
         var highest = on.change("put", "highest", "1");
 
         var restored =
@@ -157,7 +158,7 @@ class PointInTimeIT {
                                 on,
                                 "run",
                                 "--to-revision",
-                                "" + truth.revision(),
+                                "" + expected.revision(),
                                 "--as",
                                 "served",
                                 "--local",
@@ -165,35 +166,35 @@ class PointInTimeIT {
                         .expect(0)
                         .json();
 
-        assertThat(on.pairs("served")).isEqualTo(truth.pairs());
+        assertThat(on.pairs("served")).isEqualTo(expected.pairs());
         assertThat(restored.path("revision").asLong()).isEqualTo(highest + BUMP);
         assertThat(restored.path("verification").path("served").path("compactRevision").asLong())
                 .isEqualTo(highest + BUMP);
         assertThat(restored.path("seconds").path("rebuild").asDouble()).isPositive();
-        for (var pair : truth.pairs()) {
+        for (var pair : expected.pairs()) {
             var lease = Long.parseLong(pair.substring(pair.lastIndexOf(' ') + 1));
             if (lease != 0) {
                 assertThat(on.grantedSeconds("served", lease)).isEqualTo(3600);
             }
         }
         var origin = Files.readString(on.manager.home().resolve("clusters/served/record.json"));
-        assertThat(origin).contains("@" + truth.revision());
+        assertThat(origin).contains("@" + expected.revision());
         on.manager.succeed("cluster", "destroy", "served", "--confirm", "served");
     }
 
     @Tag("full")
     @ParameterizedTest
     @ValueSource(strings = {"3.4.23", "3.5.35", "3.7.3"})
-    void everyRevisionComesBackOnOtherVersions(String version, @TempDir Path directory)
+    void restoresEveryRecordedRevisionOnOtherVersions(String version, @TempDir Path directory)
             throws Exception {
         try (var other = history(directory, version, VERSION.length())) {
-            everyRevisionComesBack(other, Files.createDirectory(directory.resolve("files")));
-            servesARevision(other, other.truths.get(3));
+            expectEveryRevisionRestored(other, Files.createDirectory(directory.resolve("files")));
+            expectClusterAtRevision(other, other.truths.get(3));
         }
     }
 
     @Test
-    void aTimeIsWhatHadBeenReceivedByThen(@TempDir Path files) throws Exception {
+    void resolvesTimeToLastRevisionReceivedByThen(@TempDir Path files) throws Exception {
         var file = files.resolve("time.db");
 
         var plan = plan("--to-time", betweenChanges.toString());
@@ -208,7 +209,7 @@ class PointInTimeIT {
     }
 
     @Test
-    void aTimeWithoutAZoneIsRefusedWithBothReadings() {
+    void refusesTimeWithoutZoneAndSuggestsZones() {
         var refused =
                 restore(
                         bench,
@@ -222,7 +223,7 @@ class PointInTimeIT {
     }
 
     @Test
-    void theMomentBeforeADeletionHasTheKey(@TempDir Path files) throws Exception {
+    void beforeDeleteRestoresDeletedKey(@TempDir Path files) throws Exception {
         var file = files.resolve("before.db");
 
         var plan = plan("--before-delete", "config");
@@ -236,23 +237,24 @@ class PointInTimeIT {
     }
 
     @Test
-    void thePlanTellsWhatIsLostAndWhatIsNeeded() {
-        var plan = plan("--to-revision", "" + truth(3).revision());
+    void planShowsDataLossAndRequirements() {
+        var plan = plan("--to-revision", "" + expected(3).revision());
 
         assertThat(plan.path("reachable").asBoolean()).isTrue();
         assertThat(plan.path("lost").path("fromRevision").asLong())
-                .isEqualTo(truth(3).revision() + 1);
+                .isEqualTo(expected(3).revision() + 1);
         assertThat(plan.path("lost").path("toRevision").asLong()).isGreaterThanOrEqualTo(deletedAt);
         assertThat(plan.path("lost").path("live").asBoolean()).isTrue();
         assertThat(plan.path("segments").path("count").asInt()).isPositive();
         assertThat(plan.path("estimateSeconds").asDouble()).isPositive();
-        assertThat(plan.path("contents").path("keys").asInt()).isEqualTo(truth(3).pairs().size());
+        assertThat(plan.path("contents").path("keys").asInt())
+                .isEqualTo(expected(3).pairs().size());
         assertThat(plan("--latest").path("contents").path("encryptionKeys").toString())
                 .contains("aescbc", "key1");
     }
 
     @Test
-    void historyStaysReadableWhereItIsAskedFor(@TempDir Path files) throws Exception {
+    void keepHistoryPreservesEarlierRevisionsInFile(@TempDir Path files) throws Exception {
         var file = files.resolve("history.db");
         var last = bench.truths.getLast();
 
@@ -262,16 +264,16 @@ class PointInTimeIT {
         var compacted = restored.path("verification").path("compactRevision").asLong();
         var earlier =
                 bench.truths.stream()
-                        .filter(truth -> truth.revision() >= Math.max(1, compacted))
+                        .filter(expected -> expected.revision() >= Math.max(1, compacted))
                         .toList();
         assertThat(earlier).hasSizeGreaterThan(1);
-        for (var truth : earlier) {
-            assertThat(PointBench.pairs(file, truth.revision())).isEqualTo(truth.pairs());
+        for (var expected : earlier) {
+            assertThat(PointBench.pairs(file, expected.revision())).isEqualTo(expected.pairs());
         }
     }
 
     @Test
-    void aClusterServesItsHistoryWhereItIsAskedFor() throws Exception {
+    void keepHistoryPreservesEarlierRevisionsInCluster() throws Exception {
         restore(bench, "run", "--latest", "--as", "old", "--local", "1", "--keep-history")
                 .expect(0);
 
@@ -284,18 +286,17 @@ class PointInTimeIT {
     }
 
     @Test
-    void theOfficialToolTakesTheFileAndItsRevisionIsTheSourcesOwn(@TempDir Path files)
-            throws Exception {
+    void noBumpFileKeepsSourceRevisionAndWorksWithEtcdutl(@TempDir Path files) throws Exception {
         var file = files.resolve("same.db");
-        var truth = truth(5);
+        var expected = expected(5);
 
-        var restored = toFile(file, "--to-revision", "" + truth.revision(), "--no-bump");
+        var restored = toFile(file, "--to-revision", "" + expected.revision(), "--no-bump");
 
-        assertThat(restored.path("revision").asLong()).isEqualTo(truth.revision());
+        assertThat(restored.path("revision").asLong()).isEqualTo(expected.revision());
         assertThat(restored.path("verification").path("compactRevision").asLong())
-                .isEqualTo(truth.revision());
+                .isEqualTo(expected.revision());
         assertThat(etcdutl(files, "snapshot", "status", file.toString(), "-w", "json"))
-                .contains("\"revision\":" + truth.revision());
+                .contains("\"revision\":" + expected.revision());
         etcdutl(files, "snapshot", "restore", file.toString(), "--data-dir=" + files.resolve("d"));
         assertThat(files.resolve("d/member/snap/db")).exists();
     }
@@ -306,14 +307,13 @@ class PointInTimeIT {
         command.addAll(List.of(arguments));
         var tool = new ProcessBuilder(command).directory(directory.toFile());
         var run = tool.redirectErrorStream(true).start();
-        var said = new String(run.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(run.waitFor()).as(said).isZero();
-        return said;
+        var output = new String(run.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(run.waitFor()).as(output).isZero();
+        return output;
     }
 
     @Test
-    void aRevisionInAGapIsRefusedWithTheNearestPointsThatAreNone(@TempDir Path directory)
-            throws Exception {
+    void refusesRevisionInGapAndSuggestsNearestPoints(@TempDir Path directory) throws Exception {
         try (var gapped = PointBench.start(directory.resolve("home"), VERSION)) {
             var archived = gapped.change("put", "a", "1");
             gapped.awaitArchived(archived);
@@ -355,14 +355,14 @@ class PointInTimeIT {
         }
     }
 
-    /// The answers of members are made others here, as if the changes had been.
+    /// Alters the HashKV samples, which has the same effect as altering the archived changes.
     @Test
-    void whatContradictsAnAnswerOfTheClusterIsNeverWritten(@TempDir Path files) throws Exception {
+    void writesNothingIfArchiveContradictsHashKvSample(@TempDir Path files) throws Exception {
         var target = files.resolve("wrong.db");
 
-        assertThat(written(files.resolve("right.db"), marks -> marks).sample()).isPresent();
+        assertThat(rebuild(files.resolve("right.db"), marks -> marks).sample()).isPresent();
         assertThatExceptionOfType(OperatorException.class)
-                .isThrownBy(() -> written(target, PointInTimeIT::ofOtherData))
+                .isThrownBy(() -> rebuild(target, PointInTimeIT::divergent))
                 .satisfies(refusal ->
                         assertThat(refusal.code())
                                 .isEqualTo(ErrorCode.ARCHIVE_CONTRADICTS_CLUSTER));
@@ -370,22 +370,20 @@ class PointInTimeIT {
     }
 
     @Test
-    void aMemberWithOtherDataThanTheRestStandsInNobodysWay(@TempDir Path files) throws Exception {
+    void divergentMemberDoesNotBlockRestore(@TempDir Path files) throws Exception {
         var store =
-                written(
+                rebuild(
                         files.resolve("right.db"),
-                        marks ->
-                                Stream.concat(marks.stream(), ofOtherData(marks).stream())
-                                        .toList());
+                        marks -> Stream.concat(marks.stream(), divergent(marks).stream()).toList());
 
         assertThat(store.sample()).isPresent();
     }
 
-    /// @param answered makes the samples of a segment of what they were
-    private static RebuiltSnapshot written(Path target, UnaryOperator<List<HashKvSample>> answered)
+    /// @param transform transforms the HashKV samples of each segment
+    private static RebuiltSnapshot rebuild(Path target, UnaryOperator<List<HashKvSample>> transform)
             throws Exception {
         var route = bench.route(deletedAt);
-        var told =
+        var altered =
                 new RestoreChain(
                         route.base(),
                         route.revision(),
@@ -394,20 +392,20 @@ class PointInTimeIT {
                                         new Entry(
                                                 entry.key(),
                                                 entry.name(),
-                                                withAnswers(entry.segment(), answered)))
+                                                withSamples(entry.segment(), transform)))
                                 .toList());
         var scratch =
                 ScratchDirectory.at(Files.createDirectories(target.resolveSibling("scratch")));
-        try (var materials =
-                StagedInputs.fetch(bench.archived(), told, scratch, TransferListener.none())) {
+        try (var inputs =
+                StagedInputs.fetch(bench.archived(), altered, scratch, TransferListener.none())) {
             return RebuiltSnapshot.write(
-                    materials,
+                    inputs,
                     new RebuildOptions(RevisionBump.disabled(), false, EtcdVersion.parse(VERSION)),
                     target);
         }
     }
 
-    private static List<HashKvSample> ofOtherData(List<HashKvSample> marks) {
+    private static List<HashKvSample> divergent(List<HashKvSample> marks) {
         return marks.stream()
                 .map(mark ->
                         new HashKvSample(
@@ -419,8 +417,8 @@ class PointInTimeIT {
                 .toList();
     }
 
-    private static Segment withAnswers(
-            Segment segment, UnaryOperator<List<HashKvSample>> answered) {
+    private static Segment withSamples(
+            Segment segment, UnaryOperator<List<HashKvSample>> transform) {
         return new Segment(
                 segment.lineage(),
                 segment.first(),
@@ -432,7 +430,7 @@ class PointInTimeIT {
                 segment.notBefore(),
                 segment.notAfter(),
                 segment.auth(),
-                answered.apply(segment.samples()),
+                transform.apply(segment.samples()),
                 segment.objectBytes(),
                 segment.bodyBytes(),
                 segment.contentSha256(),

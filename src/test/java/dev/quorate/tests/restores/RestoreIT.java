@@ -31,21 +31,21 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// Restores by command, from a store, into clusters of real etcd.
+/// Tests restores from a backup store into real etcd clusters, through the CLI.
 class RestoreIT {
     private static final int KEYS = 50;
     private static final Duration DEADLINE = Duration.ofSeconds(30);
 
     @TempDir private static Path root;
     private static InProcessCli owner;
-    private static InProcessCli stranger;
+    private static InProcessCli otherManager;
     private static String store;
     private static JsonNode backup;
 
     @BeforeAll
-    static void aBackupOfFiftyKeys() throws Exception {
+    static void backUpFiftyKeys() throws Exception {
         owner = new InProcessCli(root.resolve("owner"));
-        stranger = new InProcessCli(root.resolve("stranger"));
+        otherManager = new InProcessCli(root.resolve("other-manager"));
         store = "file://" + Files.createDirectory(root.resolve("store"));
         owner.succeed("cluster", "create", "dev", "--local", "1");
         try (var cluster = open(owner, "dev");
@@ -58,7 +58,7 @@ class RestoreIT {
     }
 
     @AfterAll
-    static void endAll() {
+    static void tearDown() {
         owner.run("cluster", "destroy", "dev", "--confirm", "dev");
     }
 
@@ -80,7 +80,7 @@ class RestoreIT {
 
     private static String fingerprint() {
         var refusal =
-                stranger.run(
+                otherManager.run(
                         "restore",
                         "plan",
                         "-c",
@@ -98,9 +98,10 @@ class RestoreIT {
     }
 
     @Test
-    void comesBackFromTheStoreAloneByAManagerThatHasNeverSeenTheCluster() throws Exception {
+    void newManagerRestoresFromBackupStoreAlone() throws Exception {
         var restored =
-                stranger.succeed(
+                otherManager
+                        .succeed(
                                 "restore",
                                 "run",
                                 "-c",
@@ -118,7 +119,7 @@ class RestoreIT {
                                 "-o",
                                 "json")
                         .json();
-        try (var cluster = open(stranger, "again");
+        try (var cluster = open(otherManager, "again");
                 var values = values(cluster)) {
             assertThat(restored.get("verification").get("keys").asLong()).isEqualTo(KEYS);
             assertThat(restored.get("members").asInt()).isEqualTo(3);
@@ -136,12 +137,12 @@ class RestoreIT {
                             .asString();
             assertThat(restored.get("verification").get("clusterId").asString()).isNotEqualTo(ids);
         } finally {
-            stranger.succeed("cluster", "destroy", "again", "--confirm", "again");
+            otherManager.succeed("cluster", "destroy", "again", "--confirm", "again");
         }
     }
 
     @Test
-    void servesTheVeryRevisionsOfTheSourceWhenTheRaiseIsLeftOut() {
+    void noBumpKeepsSourceRevision() {
         try {
             var restored =
                     owner.succeed(
@@ -173,7 +174,7 @@ class RestoreIT {
     }
 
     @Test
-    void goesToAFileThatTheOfficialToolTakesAndNeverOverOne() throws Exception {
+    void writesFileThatEtcdutlAcceptsAndNeverOverwrites() throws Exception {
         var file = root.resolve("dev.db");
         owner.succeed(
                 "restore",
@@ -198,9 +199,9 @@ class RestoreIT {
                                 "json")
                         .redirectErrorStream(true)
                         .start();
-        var said = new String(status.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(status.waitFor()).as(said).isZero();
-        assertThat(said)
+        var output = new String(status.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(status.waitFor()).as(output).isZero();
+        assertThat(output)
                 .contains("\"revision\":" + (backup.get("revision").asLong() + 1_000_000_000L));
 
         owner.run(
@@ -218,7 +219,7 @@ class RestoreIT {
     }
 
     @Test
-    void aClusterThatNobodyHasWrittenToComesBackToo() {
+    void restoresEmptyCluster() {
         owner.succeed("cluster", "create", "empty", "--local", "1");
         try {
             owner.succeed("backup", "now", "-c", "empty", "--store", store);
@@ -250,7 +251,7 @@ class RestoreIT {
     }
 
     @Test
-    void saysWhatItWouldTakeAndChangesNothing() {
+    void planShowsBackupAndChangesNothing() {
         var plan =
                 owner.succeed(
                                 "restore",
@@ -274,18 +275,18 @@ class RestoreIT {
         owner.run("cluster", "status", "-c", "x").expectRefusal(5, "x");
     }
 
-    private static StoreAddress story(S3Server server) {
-        var reached =
+    private static StoreAddress demoStore(S3Server server) {
+        var options =
                 new StoreAddress.Options(
                         Optional.of(server.endpoint()),
                         Optional.of("us-east-1"),
                         true,
                         Optional.empty());
-        return new StoreAddress.S3("story", "demo", reached);
+        return new StoreAddress.S3("story", "demo", options);
     }
 
     @Test
-    void followsTheSpecificationOfTheNewClusterInPlanAndRun() throws Exception {
+    void planAndRunUseSpecOfNewCluster() throws Exception {
         var file =
                 Files.writeString(
                         root.resolve("newer.yaml"),
@@ -322,7 +323,7 @@ class RestoreIT {
     }
 
     @Test
-    void refusesWhatCannotBeReached() {
+    void refusesUnknownBackupOlderVersionAndMissingDestination() {
         owner.run(
                         "restore",
                         "run",
@@ -357,13 +358,13 @@ class RestoreIT {
     }
 
     @Test
-    void tellsTheWholeStoryWithAnS3Server() throws Exception {
+    void demoRunsWithS3Store() throws Exception {
         System.setProperty("aws.accessKeyId", S3Server.ACCESS_KEY_ID);
         System.setProperty("aws.secretAccessKey", S3Server.SECRET_ACCESS_KEY);
         try (var server = S3Server.shared()) {
             server.createBucket("story");
 
-            var told =
+            var demo =
                     owner.succeed(
                             "demo",
                             "--store",
@@ -374,14 +375,14 @@ class RestoreIT {
                             "us-east-1",
                             "--s3-path-style");
 
-            try (var store = Stores.open(story(server));
+            try (var store = Stores.open(demoStore(server));
                     var left = store.list("")) {
-                assertThat(left).as(told.err()).isEmpty();
+                assertThat(left).as(demo.err()).isEmpty();
             }
-            var stage = stage(told.out());
-            assertThat(MemberProcess.under(stage)).as(told.err()).isEmpty();
-            assertThat(stage).as(told.err()).doesNotExist();
-            assertThat(told.out())
+            var demoDirectory = demoDirectory(demo.out());
+            assertThat(MemberProcess.under(demoDirectory)).as(demo.err()).isEmpty();
+            assertThat(demoDirectory).as(demo.err()).doesNotExist();
+            assertThat(demo.out())
                     .containsPattern("All \\d{3,} acknowledged writes are in the restored cluster")
                     .containsSubsequence(
                             "$ quorate cluster create",
@@ -395,10 +396,10 @@ class RestoreIT {
         }
     }
 
-    /// The home of a demonstration, as it shows when it deletes the data of a member.
-    private static Path stage(String told) {
-        var deletion = Pattern.compile("\\$ rm -rf (\\S*/quorate-demo-[^/]+)/").matcher(told);
-        assertThat(deletion.find()).as(told).isTrue();
+    /// Extracts the demo's temporary directory from the command that deletes a member's data.
+    private static Path demoDirectory(String demo) {
+        var deletion = Pattern.compile("\\$ rm -rf (\\S*/quorate-demo-[^/]+)/").matcher(demo);
+        assertThat(deletion.find()).as(demo).isTrue();
         return Path.of(deletion.group(1));
     }
 }

@@ -19,14 +19,14 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 
-/// etcd's restore tool outlives a restore that is killed while it works: a large database takes it
+/// Tests an etcdutl process that outlives a killed restore. With a large database, it can run for
 /// minutes.
 @Tag("full")
 class ToolLeftBehindIT {
     private static final String VERSION = "3.6.16";
     private static final Path PROGRAMS = programs();
 
-    /// A tool waits as long as this pipe is there.
+    /// etcdutl blocks while this named pipe exists.
     private static final Path PIPE = PROGRAMS.resolve("wait");
 
     @RegisterExtension
@@ -36,7 +36,8 @@ class ToolLeftBehindIT {
                             "QUORATE_ETCD_BIN", PROGRAMS.toString(),
                             "QUORATE_CACHE", PROGRAMS.resolve("cache").toString()));
 
-    /// The real programs, but for the tool, which waits for a writer to the pipe before it begins.
+    /// Provides the real binaries, with an etcdutl wrapper that first waits for a writer on the
+    /// pipe.
     private static Path programs() {
         try {
             var real = EtcdTestBinaries.of(VERSION).directory();
@@ -61,7 +62,7 @@ class ToolLeftBehindIT {
     }
 
     @Test
-    void isEndedByTheNextRestoreAndWritesNothingMore() throws Exception {
+    void nextRestoreStopsOrphanedEtcdutl() throws Exception {
         var source = QUORATE.create("source", 1, VERSION);
         source.etcdctl(source.endpoints().getFirst(), "put", "key", "value");
         QUORATE.succeed("backup", "now", "-c", "source");

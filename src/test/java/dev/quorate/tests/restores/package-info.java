@@ -1,4 +1,4 @@
-/// What was kept comes back, and is proven.
+/// End-to-end tests of restores and their verification.
 @NullMarked
 package dev.quorate.tests.restores;
 

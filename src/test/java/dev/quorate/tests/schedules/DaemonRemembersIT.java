@@ -21,18 +21,17 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// A daemon that takes the snapshots on time and archives every change, and those that come after
-/// it.
+/// Tests scheduled backups and archiving in the daemon, including after a restart or failover.
 class DaemonRemembersIT {
     private static final Path PAGE =
             Path.of(System.getProperty("quorate.root"), "docs/reference/metrics.md");
-    private static final Pattern ROW = Pattern.compile("(?m)^\\| `(\\w+)` \\|");
+    private static final Pattern ROW = Pattern.compile("(?m)^\\| `((?:quorate|process)_\\w+)` \\|");
 
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @Test
-    void whatAKilledDaemonDidTheNextOneGoesOnWith() throws Exception {
-        var scheduled = Scheduled.create(quorate, "goeson", "*/3 * * * * ?");
+    void nextDaemonResumesAfterDaemonIsKilled() throws Exception {
+        var scheduled = Scheduled.create(quorate, "resumed", "*/3 * * * * ?");
         var first = scheduled.daemon();
         scheduled.awaitRuns(1);
         scheduled.awaitArchived("one");
@@ -53,8 +52,9 @@ class DaemonRemembersIT {
     }
 
     @Test
-    void whatWasMissedWhileNoneRanIsMadeUpOnce() throws Exception {
-        // Half an hour from now in either direction, so that none is on time.
+    void catchesUpMissedRunsOnce() throws Exception {
+        // Slots are half an hour before and after now, so that no regular run is due during the
+        // test.
         var slot = Instant.now().minus(Duration.ofMinutes(30)).truncatedTo(ChronoUnit.MINUTES);
         var hourly = "%d * * * *".formatted(slot.atOffset(ZoneOffset.UTC).getMinute());
         var scheduled = Scheduled.create(quorate, "missed", hourly);
@@ -66,7 +66,7 @@ class DaemonRemembersIT {
                 """
                         .formatted(slot.minus(5, ChronoUnit.HOURS)));
         var exposed =
-                Awaitility.await("the objective is missed")
+                Awaitility.await("the RPO objective is missed")
                         .atMost(Duration.ofSeconds(30))
                         .until(scheduled::status, status -> status.exitCode() == 4);
         assertThat(exposed.json().path("protection").path("objectiveMissed").asBoolean()).isTrue();
@@ -89,7 +89,7 @@ class DaemonRemembersIT {
                     assertThat(Instant.parse(run.path("slot").asString())).isEqualTo(slot);
                     assertThat(run.path("reason").asString()).isEqualTo("catch-up");
                 });
-        servesWhatThePageNames(port);
+        expectDocumentedMetrics(port);
         assertThat(scheduled.runsDone("drill"))
                 .hasSize(1)
                 .allSatisfy(run -> {
@@ -101,9 +101,9 @@ class DaemonRemembersIT {
         assertThat(protection.path("lastDrill").path("seconds").asDouble()).isPositive();
     }
 
-    /// Whatever is served is on the page. What is on the page is served of a cluster that has all
-    /// of it, but for what nobody wants to have, and what only stores of S3 can tell.
-    private static void servesWhatThePageNames(int port) throws Exception {
+    /// Asserts that the exported metrics are exactly the documented ones, except for those that
+    /// exist only during a failure or with an S3 store.
+    private static void expectDocumentedMetrics(int port) throws Exception {
         var documented =
                 ROW.matcher(Files.readString(PAGE))
                         .results()
@@ -116,21 +116,21 @@ class DaemonRemembersIT {
                                         .contains(name))
                         .collect(Collectors.toSet());
         assertThat(documented).hasSizeGreaterThan(50);
-        // The store is surveyed after the drill.
-        Awaitility.await("all metrics of the page, and no other")
+        // The daemon scans the backup store after the drill.
+        Awaitility.await("exactly the documented metrics")
                 .atMost(Duration.ofSeconds(30))
                 .untilAsserted(() -> assertThat(Scheduled.metrics(port)).isEqualTo(documented));
     }
 
     @Test
     @Tag("full")
-    void encryptedBackupsAreDrilledByADaemonThatHasAnIdentity(@TempDir Path keys) throws Exception {
-        var scheduled = Scheduled.create(quorate, "sealed", "0 * * * *");
+    void drillsEncryptedBackupsOnlyWithIdentity(@TempDir Path keys) throws Exception {
+        var scheduled = Scheduled.create(quorate, "encrypted", "0 * * * *");
         var identity = scheduled.encrypt(keys);
         scheduled.drills("*/10 * * * * ?");
         var without = scheduled.daemon();
         scheduled.awaitArchived("one");
-        Awaitility.await("a drill that is not held")
+        Awaitility.await("a drill that cannot run")
                 .atMost(Duration.ofMinutes(2))
                 .until(() -> scheduled.runs("drill").toString().contains("has no identity"));
         Scheduled.signal(without.pid(), "TERM");
@@ -146,7 +146,7 @@ class DaemonRemembersIT {
 
     @Test
     @Tag("full")
-    void aDaemonThatWasStoppedAndOvertakenRepeatsNothing() throws Exception {
+    void frozenDaemonRepeatsNoRunAfterFailover() throws Exception {
         var scheduled = Scheduled.create(quorate, "stopped", "*/3 * * * * ?");
         var first = scheduled.daemon();
         scheduled.awaitRuns(1);

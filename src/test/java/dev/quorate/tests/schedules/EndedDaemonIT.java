@@ -15,7 +15,7 @@ import tools.jackson.databind.json.JsonMapper;
 import java.nio.file.Files;
 import java.time.Duration;
 
-/// A daemon that is told to end (SIGTERM) while changes that it received wait to be stored.
+/// Tests a daemon that receives SIGTERM while received changes are waiting to be uploaded.
 @Tag("full")
 class EndedDaemonIT {
     private static final Duration DEADLINE = Duration.ofMinutes(2);
@@ -23,7 +23,7 @@ class EndedDaemonIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
     @Test
-    void whatWasReceivedIsStoredBeforeADaemonEnds() throws Exception {
+    void uploadsReceivedChangesBeforeExiting() throws Exception {
         var scheduled = Scheduled.create(quorate, "ended", "0 * * * *");
         var file = scheduled.cluster().directory().resolve("cluster.yaml");
         var spec = Files.readString(file);
@@ -32,7 +32,7 @@ class EndedDaemonIT {
                 file,
                 spec.replace("flushEvery: 1s", "flushEvery: 1h").replace("rpo: 10s", "rpo: 1h"));
         var daemon = scheduled.daemon();
-        Awaitility.await("the archiver follows")
+        Awaitility.await("the archiver is streaming")
                 .atMost(DEADLINE)
                 .pollInterval(Duration.ofMillis(200))
                 .until(() -> archiver().path("state").asString().equals("streaming"));
@@ -46,7 +46,7 @@ class EndedDaemonIT {
                         .path("header")
                         .path("revision")
                         .asLong();
-        Awaitility.await("it has received the change")
+        Awaitility.await("the archiver has received the change")
                 .atMost(DEADLINE)
                 .pollInterval(Duration.ofMillis(200))
                 .until(() -> archiver().path("receivedRevision").asLong() >= written);

@@ -28,14 +28,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
 
-/// A cluster of one member whose snapshots are due as often as a test needs them.
+/// Runs a single-member cluster with a configurable snapshot schedule.
 record Scheduled(Quorate quorate, ManagedCluster cluster) {
     private static final Duration DEADLINE = Duration.ofMinutes(2);
     private static final Pattern TYPE = Pattern.compile("(?m)^# TYPE (\\w+) ");
     private static final Pattern RECIPIENT = Pattern.compile("age1\\w+");
     private static final Pattern CREATED_AT = Pattern.compile("\"createdAt\"\\s*:\\s*\"[^\"]+\"");
 
-    /// @param cron of its snapshots
+    /// @param cron the snapshot schedule
     static Scheduled create(Quorate quorate, String name, String cron) throws Exception {
         var cluster = quorate.create(name, 1, "3.6.16");
         var file = cluster.directory().resolve("cluster.yaml");
@@ -49,16 +49,16 @@ record Scheduled(Quorate quorate, ManagedCluster cluster) {
         return new Scheduled(quorate, cluster);
     }
 
-    /// Has drills held by the clock from now on; those of the past are due.
+    /// Adds a drill schedule. Past slots become due.
     void drills(String cron) throws IOException {
         var file = cluster.directory().resolve("cluster.yaml");
         Files.writeString(
                 file, Files.readString(file) + "  drills:\n    cron: \"%s\"\n".formatted(cron));
     }
 
-    /// Has its backups encrypted from now on.
+    /// Enables encryption for future backups.
     ///
-    /// @return the file of the identity that reads them
+    /// @return the identity file that decrypts them
     Path encrypt(Path directory) throws IOException, InterruptedException {
         var identity = directory.resolve("identity");
         assertThat(new ProcessBuilder("age-keygen", "-o", identity.toString()).start().waitFor())
@@ -83,17 +83,17 @@ record Scheduled(Quorate quorate, ManagedCluster cluster) {
         return quorate.start("daemon", "run", "--listen", "127.0.0.1:" + port);
     }
 
-    private InProcessCli here() {
+    private InProcessCli cli() {
         return new InProcessCli(quorate.home());
     }
 
     CommandRun status() {
-        return here().run("cluster", "status", cluster.name(), "--deadline", "20s", "-o", "json");
+        return cli().run("cluster", "status", cluster.name(), "--deadline", "20s", "-o", "json");
     }
 
-    /// Once there is nothing to complain about.
+    /// Waits until `cluster status` exits with 0, and returns its `protection` field.
     JsonNode awaitProtection() {
-        return Awaitility.await("all that was written is protected")
+        return Awaitility.await("cluster status exits with 0")
                 .atMost(DEADLINE)
                 .until(this::status, status -> status.exitCode() == 0)
                 .json()
@@ -104,7 +104,7 @@ record Scheduled(Quorate quorate, ManagedCluster cluster) {
         return schedule("snapshot");
     }
 
-    /// The names of all metrics that a daemon serves at a port.
+    /// Returns the names of all metrics that the daemon exports on a port.
     static Set<String> metrics(int port) throws IOException, InterruptedException {
         try (var client = HttpClient.newHttpClient()) {
             var uri = URI.create("http://127.0.0.1:%d/metrics".formatted(port));
@@ -128,7 +128,7 @@ record Scheduled(Quorate quorate, ManagedCluster cluster) {
 
     private List<JsonNode> schedules() {
         return items(
-                here().run(
+                cli().run(
                                 "backup",
                                 "schedule",
                                 "list",
@@ -141,7 +141,7 @@ record Scheduled(Quorate quorate, ManagedCluster cluster) {
                         .json());
     }
 
-    /// The runs of the snapshot schedule that went well, oldest first.
+    /// Returns the successful runs of the snapshot schedule, oldest first.
     List<JsonNode> runsDone() {
         return runsDone("snapshot");
     }
@@ -165,13 +165,13 @@ record Scheduled(Quorate quorate, ManagedCluster cluster) {
     }
 
     void awaitRuns(String schedule, int count) {
-        Awaitility.await("%d runs of %s by the clock".formatted(count, schedule))
+        Awaitility.await("%d successful runs of the %s schedule".formatted(count, schedule))
                 .atMost(DEADLINE)
                 .pollInterval(Duration.ofMillis(200))
                 .until(() -> runsDone(schedule).size() >= count);
     }
 
-    /// Writes a key and waits until the archive has it.
+    /// Writes a key and waits until it is archived.
     void awaitArchived(String key) throws Exception {
         var endpoint = cluster.endpoints().getFirst();
         var written =
@@ -189,20 +189,20 @@ record Scheduled(Quorate quorate, ManagedCluster cluster) {
     }
 
     List<JsonNode> backups() {
-        return items(here().succeed("backup", "list", "-c", cluster.name(), "-o", "json").json());
+        return items(cli().succeed("backup", "list", "-c", cluster.name(), "-o", "json").json());
     }
 
     JsonNode window() {
-        return here().succeed("backup", "window", "-c", cluster.name(), "-o", "json").json();
+        return cli().succeed("backup", "window", "-c", cluster.name(), "-o", "json").json();
     }
 
-    /// Makes the cluster older than it is: nothing is due before there is one.
-    void createdAt(Instant moment) throws IOException {
+    /// Backdates the cluster, because no run is due before its creation time.
+    void createdAt(Instant time) throws IOException {
         var file = cluster.directory().resolve("record.json");
         var aged =
                 CREATED_AT
                         .matcher(Files.readString(file))
-                        .replaceFirst("\"createdAt\" : \"%s\"".formatted(moment));
+                        .replaceFirst("\"createdAt\" : \"%s\"".formatted(time));
         Files.writeString(file, aged);
     }
 

@@ -1,4 +1,4 @@
-/// What the daemon does by the clock, and its archivers, against real etcd.
+/// End-to-end tests of the daemon's scheduled jobs and archivers.
 @NullMarked
 package dev.quorate.tests.schedules;
 
