@@ -193,7 +193,7 @@ public record MemberService(AppContext app) {
             if (host != null && !interrupted.onto().equals(onto)) {
                 throw new OperatorException(
                         Failure.REFUSED,
-                        ErrorCode.OTHER_RESTORE_PENDING,
+                        ErrorCode.UNFINISHED,
                         "cannot replace %s on host %s: an unfinished replacement was started without that host"
                                 .formatted(member, host),
                         "Nothing was changed.",
