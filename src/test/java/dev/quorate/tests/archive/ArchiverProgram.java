@@ -30,24 +30,24 @@ final class ArchiverProgram {
     private ArchiverProgram() {}
 
     /// Starts an archiver on the fixture's cluster and store. Output goes to `archiver.log`.
-    static Process start(ArchiveBench bench) throws IOException {
+    static Process start(ArchiveFixture bench) throws IOException {
         return start(bench, List.of("-XX:TieredStopAtLevel=1"));
     }
 
     /// Starts an archiver that halts, as if killed, after the given number of store calls.
-    static Process startToDieAfter(int calls, ArchiveBench bench) throws IOException {
+    static Process startToDieAfter(int calls, ArchiveFixture bench) throws IOException {
         return start(bench, List.of("-XX:TieredStopAtLevel=1", "-D%s=%d".formatted(CALLS, calls)));
     }
 
     /// Starts an archiver with the daemon's settings and JIT compilers, plus extra JVM options.
-    static Process startAsDaemon(ArchiveBench bench, List<String> more) throws IOException {
+    static Process startAsDaemon(ArchiveFixture bench, List<String> more) throws IOException {
         var options = new ArrayList<String>();
         options.addAll(List.of("-XX:+UseSerialGC", "-Xmx256m", "-D" + AS_DAEMON + "=true"));
         options.addAll(more);
         return start(bench, options);
     }
 
-    private static Process start(ArchiveBench bench, List<String> options) throws IOException {
+    private static Process start(ArchiveFixture bench, List<String> options) throws IOException {
         var tls = bench.cluster.tls();
         var key = bench.root.resolve("signing.pem");
         if (!key.toFile().exists()) {
@@ -93,7 +93,7 @@ final class ArchiverProgram {
                 var etcd = new GrpcEtcd(tls);
                 var changes = new GrpcWatchClient(tls)) {
             var side =
-                    new ArchiveSide(
+                    new ArchiverContext(
                             root,
                             SigningKey.load(root.resolve("signing.pem")),
                             store,
@@ -104,7 +104,7 @@ final class ArchiverProgram {
                             AgeRecipients.NONE);
             side.archiver(
                             "spool",
-                            Boolean.getBoolean(AS_DAEMON) ? asDaemon() : ArchiveBench.SETTINGS)
+                            Boolean.getBoolean(AS_DAEMON) ? asDaemon() : ArchiveFixture.SETTINGS)
                     .run();
         }
     }

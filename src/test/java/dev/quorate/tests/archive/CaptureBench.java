@@ -33,11 +33,11 @@ final class CaptureBench {
     private static final List<String> SETTINGS =
             List.of("-D%s=1".formatted(ArchiverProgram.FLUSH_SECONDS));
 
-    private final ArchiveBench bench;
+    private final ArchiveFixture bench;
     private final PodWrites writes;
     private final List<Row> rows = new ArrayList<>();
 
-    private CaptureBench(ArchiveBench bench, PodWrites writes) {
+    private CaptureBench(ArchiveFixture bench, PodWrites writes) {
         this.bench = bench;
         this.writes = writes;
     }
@@ -45,7 +45,7 @@ final class CaptureBench {
     public static void main(String[] arguments) throws Exception {
         var root = Files.createTempDirectory(Path.of(arguments[0]), "capture-");
         try (var bench =
-                        ArchiveBench.start(
+                        ArchiveFixture.start(
                                 root, arguments[1], 1, "--quota-backend-bytes=8589934592");
                 var writes =
                         PodWrites.to(bench.cluster.member(1).endpoint(), bench.cluster.tls())) {
@@ -203,7 +203,7 @@ final class CaptureBench {
     }
 
     private long newest() throws IOException {
-        var log = bench.root.resolve("store").resolve(ArchiveSide.CLUSTER).resolve("log");
+        var log = bench.root.resolve("store").resolve(ArchiverContext.CLUSTER).resolve("log");
         if (!Files.isDirectory(log)) {
             return 0;
         }

@@ -52,7 +52,7 @@ class ContinuityIT {
     }
 
     private void everyKindOfChange(String version) throws Exception {
-        try (var bench = ArchiveBench.start(root, version, 1);
+        try (var bench = ArchiveFixture.start(root, version, 1);
                 var archiver = bench.archiver();
                 var keys =
                         KeyValueClient.of(
@@ -75,19 +75,20 @@ class ContinuityIT {
             bench.cluster.etcdctl(member, "put", "last", "y");
             archiver.awaitArchived(bench.revision());
 
-            bench.expectReplayIsTheCluster(bench.lineage);
+            bench.expectReplayMatchesCluster(bench.lineage);
             expectLease(bench, Long.parseUnsignedLong(granted, 16), 3600);
             var window = bench.window();
             assertThat(window.missing()).isEmpty();
             assertThat(window.ranges()).hasSize(1);
             assertThat(window.ranges().getFirst().last()).isEqualTo(bench.revision());
             await("the store to be current")
-                    .atMost(ArchiveBench.DEADLINE)
+                    .atMost(ArchiveFixture.DEADLINE)
                     .until(() -> archiver.status().currentAsOf().isPresent());
         }
     }
 
-    private static void expectLease(ArchiveBench bench, long lease, long seconds) throws Exception {
+    private static void expectLease(ArchiveFixture bench, long lease, long seconds)
+            throws Exception {
         var scratch = ScratchDirectory.at(bench.root.resolve("scratch"));
         try (var cursor = bench.log.read(bench.catalog(), bench.lineage, 1, scratch)) {
             while (cursor.nextRevision()) {
@@ -101,9 +102,9 @@ class ContinuityIT {
 
     @Test
     void continuesThroughLeaderChangesAndMemberRestarts() throws Exception {
-        try (var bench = ArchiveBench.start(root, VERSION, 3);
+        try (var bench = ArchiveFixture.start(root, VERSION, 3);
                 var archiver = bench.archiver();
-                var load = Load.later(bench)) {
+                var load = Load.prepare(bench)) {
             archiver.awaitState(State.STREAMING);
             load.begin();
             for (int round = 0; round < 3; round++) {
@@ -121,8 +122,8 @@ class ContinuityIT {
             load.stop();
             archiver.awaitArchived(bench.revision());
 
-            bench.expectAll(load.acknowledged());
-            bench.expectReplayIsTheCluster(bench.lineage);
+            bench.expectAllArchived(load.acknowledged());
+            bench.expectReplayMatchesCluster(bench.lineage);
             assertThat(archiver.status().gaps()).isEmpty();
             assertThat(archiver.status().connections()).isGreaterThan(1);
         }
@@ -132,21 +133,21 @@ class ContinuityIT {
     @Test
     @Tag("full")
     void continuesWhenMembersAreReplaced() throws Exception {
-        try (var bench = ArchiveBench.start(root, VERSION, 3);
-                var load = Load.later(bench)) {
-            var recorder = new Overheard(bench.changes);
+        try (var bench = ArchiveFixture.start(root, VERSION, 3);
+                var load = Load.prepare(bench)) {
+            var recorder = new RecordingWatchClient(bench.changes);
             var archiver =
                     bench.archiver(
-                            bench.side().through(recorder, bench::endpoints),
+                            bench.context().withWatchClient(recorder, bench::endpoints),
                             "spool",
-                            ArchiveBench.SETTINGS);
+                            ArchiveFixture.SETTINGS);
             archiver.awaitState(State.STREAMING);
             load.begin();
             awaitWrites(load);
             var store = root.resolve("store");
             var away = Files.move(store, root.resolve("away"));
             replace(bench, bench.cluster.member(3));
-            var followed = recorder.followed();
+            var followed = recorder.watchedMember();
             replace(
                     bench,
                     bench.cluster.members().stream()
@@ -155,22 +156,22 @@ class ContinuityIT {
                             .orElseThrow());
             awaitWrites(load);
             await("more than one spooled segment")
-                    .atMost(ArchiveBench.DEADLINE)
+                    .atMost(ArchiveFixture.DEADLINE)
                     .until(() -> archiver.status().spooledSegments() > 1);
             Files.move(away, store);
             load.stop();
             archiver.awaitArchived(bench.revision());
 
-            assertThat(recorder.followed()).isNotEqualTo(followed);
-            bench.expectAll(load.acknowledged());
-            bench.expectReplayIsTheCluster(bench.lineage);
+            assertThat(recorder.watchedMember()).isNotEqualTo(followed);
+            bench.expectAllArchived(load.acknowledged());
+            bench.expectReplayMatchesCluster(bench.lineage);
             assertThat(archiver.status().gaps()).isEmpty();
             assertThat(bench.window().missing()).isEmpty();
         }
     }
 
     /// Replaces a member with one that has a new ID and an empty data directory.
-    private static void replace(ArchiveBench bench, EtcdProcess old) throws Exception {
+    private static void replace(ArchiveFixture bench, EtcdProcess old) throws Exception {
         var endpoint =
                 bench.cluster.members().stream()
                         .filter(member -> !member.equals(old))
@@ -194,10 +195,11 @@ class ContinuityIT {
 
     /// Retries, because etcd rejects a change until the members have been connected for a few
     /// seconds, and a promotion until the learner has caught up.
-    private static MemberId change(ArchiveBench bench, Endpoint endpoint, MembershipChange change) {
+    private static MemberId change(
+            ArchiveFixture bench, Endpoint endpoint, MembershipChange change) {
         var outcome =
                 await(change.toString())
-                        .atMost(ArchiveBench.DEADLINE)
+                        .atMost(ArchiveFixture.DEADLINE)
                         .until(
                                 () -> bench.etcd.change(endpoint, change, CALL_TIMEOUT),
                                 ChangeOutcome.Done.class::isInstance);
@@ -207,30 +209,30 @@ class ContinuityIT {
     private static void awaitWrites(Load load) {
         var before = load.lastRevision();
         await("more writes")
-                .atMost(ArchiveBench.DEADLINE)
+                .atMost(ArchiveFixture.DEADLINE)
                 .until(() -> load.lastRevision() > before + 20);
     }
 
     @Test
     void toleratesTwoArchiversWritingTheSameRange() throws Exception {
-        try (var bench = ArchiveBench.start(root, VERSION, 1);
+        try (var bench = ArchiveFixture.start(root, VERSION, 1);
                 var one = bench.archiver()) {
             one.awaitState(State.STREAMING);
-            var load = Load.on(bench, bench.endpoints());
+            var load = Load.start(bench, bench.endpoints());
             awaitWrites(load);
-            var settings = ArchiveBench.SETTINGS.withFlush(Duration.ofMillis(350), 3 << 10);
+            var settings = ArchiveFixture.SETTINGS.withFlush(Duration.ofMillis(350), 3 << 10);
             var other = bench.archiver("spool-2", settings);
             other.awaitArchived(load.lastRevision());
             one.awaitArchived(load.lastRevision());
             one.interrupt();
             other.awaitArchived(load.lastRevision());
-            var third = bench.archiver("spool-3", ArchiveBench.SETTINGS);
+            var third = bench.archiver("spool-3", ArchiveFixture.SETTINGS);
             other.close();
             load.close();
             third.awaitArchived(bench.revision());
 
-            bench.expectAll(load.acknowledged());
-            bench.expectReplayIsTheCluster(bench.lineage);
+            bench.expectAllArchived(load.acknowledged());
+            bench.expectReplayMatchesCluster(bench.lineage);
             assertThat(bench.window().missing()).isEmpty();
             assertThat(bench.window().ranges()).hasSize(1);
             assertThat(bench.catalog().unusable()).isEmpty();
@@ -241,7 +243,7 @@ class ContinuityIT {
     /// revision can span two of them.
     @Test
     void reassemblesRevisionSplitAcrossFragments() throws Exception {
-        try (var bench = ArchiveBench.start(root, VERSION, 1)) {
+        try (var bench = ArchiveFixture.start(root, VERSION, 1)) {
             try (var archiver = bench.archiver()) {
                 archiver.awaitState(State.STREAMING);
             }
@@ -249,22 +251,22 @@ class ContinuityIT {
                 putLarge(bench, "large/" + i, MEBIBYTE);
             }
             putManyInOneRevision(bench);
-            var recorder = new Overheard(bench.changes);
+            var recorder = new RecordingWatchClient(bench.changes);
             var archiver =
                     bench.archiver(
-                            bench.side().through(recorder, bench::endpoints),
+                            bench.context().withWatchClient(recorder, bench::endpoints),
                             "spool",
-                            ArchiveBench.SETTINGS);
+                            ArchiveFixture.SETTINGS);
             archiver.awaitArchived(bench.revision());
 
             assertThat(recorder.splitRevisions()).isPositive();
-            bench.expectReplayIsTheCluster(bench.lineage);
+            bench.expectReplayMatchesCluster(bench.lineage);
             assertThat(bench.window().missing()).isEmpty();
             assertThat(bench.backups.catalog().backups()).hasSize(1);
         }
     }
 
-    private static void putLarge(ArchiveBench bench, String key, int bytes) throws Exception {
+    private static void putLarge(ArchiveFixture bench, String key, int bytes) throws Exception {
         try (var keys =
                 KeyValueClient.of(bench.endpoints(), bench.cluster.tls(), Duration.ofSeconds(30))) {
             keys.put(key, key.repeat(bytes / key.length()).getBytes(StandardCharsets.UTF_8));
@@ -272,7 +274,7 @@ class ContinuityIT {
     }
 
     /// Puts 1.25 MiB in 64 keys.
-    private static void putManyInOneRevision(ArchiveBench bench) throws Exception {
+    private static void putManyInOneRevision(ArchiveFixture bench) throws Exception {
         var puts =
                 IntStream.range(0, 64)
                         .mapToObj(
@@ -287,22 +289,23 @@ class ContinuityIT {
     @Test
     @Tag("full")
     void resumesAfterConnectionIsCutAtAnyPoint() throws Exception {
-        try (var bench = ArchiveBench.start(root, VERSION, 1);
+        try (var bench = ArchiveFixture.start(root, VERSION, 1);
                 var relay = CuttingRelay.to(bench.cluster.member(1).endpoint());
-                var load = Load.later(bench)) {
-            var recorder = new Overheard(bench.changes);
+                var load = Load.prepare(bench)) {
+            var recorder = new RecordingWatchClient(bench.changes);
             var archiver =
                     bench.archiver(
-                            bench.side().through(recorder, () -> List.of(relay.endpoint())),
+                            bench.context()
+                                    .withWatchClient(recorder, () -> List.of(relay.endpoint())),
                             "spool",
-                            ArchiveBench.SETTINGS);
+                            ArchiveFixture.SETTINGS);
             archiver.awaitState(State.STREAMING);
             load.begin();
-            relay.cutAfterEverMore(700, 60_000);
+            relay.cutAtIncreasingOffsets(700, 60_000);
             await("all cuts")
-                    .atMost(ArchiveBench.DEADLINE.multipliedBy(2))
+                    .atMost(ArchiveFixture.DEADLINE.multipliedBy(2))
                     .until(() -> relay.cuts() >= CUTS);
-            relay.cutNoMore();
+            relay.stopCutting();
             load.stop();
             archiver.awaitArchived(bench.revision());
             // A backlog of 3 MiB: the first fragment has 2 MiB and the second has the rest.
@@ -312,31 +315,31 @@ class ContinuityIT {
             putManyInOneRevision(bench);
             relay.cutAfter(MEBIBYTE / 2 * 5);
             await("a cut between two fragments")
-                    .atMost(ArchiveBench.DEADLINE)
+                    .atMost(ArchiveFixture.DEADLINE)
                     .until(() -> recorder.cutsBetweenFragments() > 0);
-            relay.cutNoMore();
+            relay.stopCutting();
             archiver.awaitArchived(bench.revision());
 
-            bench.expectAll(load.acknowledged());
-            bench.expectReplayIsTheCluster(bench.lineage);
+            bench.expectAllArchived(load.acknowledged());
+            bench.expectReplayMatchesCluster(bench.lineage);
             assertThat(archiver.status().gaps()).isEmpty();
         }
     }
 
     @Test
     void uploadsPendingChangesWhenStopped() throws Exception {
-        try (var bench = ArchiveBench.start(root, VERSION, 1)) {
-            var never = ArchiveBench.SETTINGS.withFlush(Duration.ofHours(1), 1 << 30);
+        try (var bench = ArchiveFixture.start(root, VERSION, 1)) {
+            var never = ArchiveFixture.SETTINGS.withFlush(Duration.ofHours(1), 1 << 30);
             var archiver = bench.archiver("spool", never);
             archiver.awaitState(State.STREAMING);
-            try (var load = Load.on(bench, bench.endpoints())) {
+            try (var load = Load.start(bench, bench.endpoints())) {
                 awaitWrites(load);
                 load.stop();
                 await("all revisions to be received")
                         .until(() -> archiver.status().receivedRevision() == bench.revision());
                 archiver.close();
 
-                bench.expectAll(load.acknowledged());
+                bench.expectAllArchived(load.acknowledged());
             }
             assertThat(archiver.status().spooledSegments()).isZero();
             assertThat(archiver.status().state()).isEqualTo(State.STOPPED);
@@ -346,7 +349,7 @@ class ContinuityIT {
 
     @Test
     void refusesToArchiveAnotherCluster() throws Exception {
-        try (var bench = ArchiveBench.start(root, VERSION, 1);
+        try (var bench = ArchiveFixture.start(root, VERSION, 1);
                 var other =
                         EtcdProcesses.start(
                                 EtcdTestBinaries.of(VERSION),
@@ -358,13 +361,14 @@ class ContinuityIT {
             }
             var archiver =
                     bench.archiver(
-                            bench.side()
-                                    .through(through, () -> List.of(other.member(1).endpoint())),
+                            bench.context()
+                                    .withWatchClient(
+                                            through, () -> List.of(other.member(1).endpoint())),
                             "spool",
-                            ArchiveBench.SETTINGS);
+                            ArchiveFixture.SETTINGS);
 
             await("the archiver to stop")
-                    .atMost(ArchiveBench.DEADLINE)
+                    .atMost(ArchiveFixture.DEADLINE)
                     .until(() -> archiver.status().state() == State.STOPPED);
             assertThat(archiver.failure()).hasMessageContaining("the members report cluster ID");
         }

@@ -41,7 +41,7 @@ final class CuttingRelay implements AutoCloseable {
 
     /// Closes the open connections, and cuts each new one `bytes` later than the previous one. The
     /// offset wraps around at `limit`.
-    void cutAfterEverMore(long bytes, long limit) throws IOException {
+    void cutAtIncreasingOffsets(long bytes, long limit) throws IOException {
         limits = () -> lastOffset.addAndGet(bytes) % limit;
         closeAll();
     }
@@ -52,7 +52,7 @@ final class CuttingRelay implements AutoCloseable {
         closeAll();
     }
 
-    void cutNoMore() {
+    void stopCutting() {
         limits = () -> Long.MAX_VALUE;
     }
 

@@ -73,7 +73,7 @@ final class Filler {
         var pods = arguments[1].equals("pods");
         var count =
                 (Long.parseLong(arguments[0]) << 20) / (pods ? POD_FILE_BYTES : WORDS_FILE_BYTES);
-        try (var writes = PodWrites.toTheNamed()) {
+        try (var writes = PodWrites.fromEnvironment()) {
             for (long first = 0; first < count; first += PodWrites.OPERATIONS) {
                 var puts = new ArrayList<Op>();
                 for (var number = first; number < first + PodWrites.OPERATIONS; number++) {

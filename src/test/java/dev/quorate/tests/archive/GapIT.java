@@ -43,7 +43,7 @@ class GapIT {
     private static void awaitWrites(Load load, int count) {
         var before = load.acknowledged().size();
         await("more writes")
-                .atMost(ArchiveBench.DEADLINE)
+                .atMost(ArchiveFixture.DEADLINE)
                 .until(() -> load.acknowledged().size() > before + count);
     }
 
@@ -57,18 +57,18 @@ class GapIT {
 
     @Test
     void resumesAfterArchiverIsKilled() throws Exception {
-        try (var bench = ArchiveBench.start(root, VERSION, 1);
-                var load = Load.later(bench)) {
+        try (var bench = ArchiveFixture.start(root, VERSION, 1);
+                var load = Load.prepare(bench)) {
             for (int kill = 0; kill < 2; kill++) {
                 var process = ArchiverProgram.start(bench);
                 try {
                     var before = newest(bench);
                     await("segments in the store")
-                            .atMost(ArchiveBench.DEADLINE)
+                            .atMost(ArchiveFixture.DEADLINE)
                             .until(() -> Files.exists(root.resolve("store/bench/snapshots")));
                     load.begin();
                     await("more segments in the store")
-                            .atMost(ArchiveBench.DEADLINE)
+                            .atMost(ArchiveFixture.DEADLINE)
                             .until(() -> newest(bench) > before + 30);
                 } finally {
                     process.destroyForcibly();
@@ -80,8 +80,8 @@ class GapIT {
                 last.awaitArchived(bench.revision());
             }
 
-            bench.expectReplayIsTheCluster(bench.lineage);
-            bench.expectAll(load.acknowledged());
+            bench.expectReplayMatchesCluster(bench.lineage);
+            bench.expectAllArchived(load.acknowledged());
             assertThat(bench.window().missing()).isEmpty();
             assertThat(bench.backups.catalog().backups()).hasSize(1);
         }
@@ -92,8 +92,8 @@ class GapIT {
     @Test
     @Tag("full")
     void resumesAfterArchiverIsKilledAtAnyStoreCall() throws Exception {
-        try (var bench = ArchiveBench.start(root, VERSION, 1);
-                var load = Load.later(bench)) {
+        try (var bench = ArchiveFixture.start(root, VERSION, 1);
+                var load = Load.prepare(bench)) {
             load.begin();
             for (int calls = 0; calls < CALLS; calls++) {
                 var process = ArchiverProgram.startToDieAfter(calls, bench);
@@ -122,7 +122,7 @@ class GapIT {
     }
 
     /// Writes before the first snapshot are only in that snapshot, not in the archive.
-    private static void expectAllRevisionsSinceFirstSnapshot(ArchiveBench bench, Load load)
+    private static void expectAllRevisionsSinceFirstSnapshot(ArchiveFixture bench, Load load)
             throws Exception {
         var first =
                 bench.backups.catalog().backups().stream()
@@ -140,14 +140,14 @@ class GapIT {
                                 .isEqualTo(text));
     }
 
-    private static long newest(ArchiveBench bench) throws Exception {
+    private static long newest(ArchiveFixture bench) throws Exception {
         return bench.log.newest(bench.lineage).map(entry -> entry.last()).orElse(0L);
     }
 
     @Test
     void spoolsChangesWhileStoreIsUnavailable() throws Exception {
-        try (var bench = ArchiveBench.start(root, VERSION, 1);
-                var load = Load.later(bench)) {
+        try (var bench = ArchiveFixture.start(root, VERSION, 1);
+                var load = Load.prepare(bench)) {
             var archiver = bench.archiver();
             archiver.awaitState(State.STREAMING);
             load.begin();
@@ -155,7 +155,7 @@ class GapIT {
             makeStoreUnavailable();
             awaitWrites(load, 100);
             await("more than three spooled segments")
-                    .atMost(ArchiveBench.DEADLINE)
+                    .atMost(ArchiveFixture.DEADLINE)
                     .until(() -> archiver.status().spooledSegments() > 3);
             assertThat(archiver.status().problem()).isPresent();
             assertThat(archiver.status().uploads().failures()).isPositive();
@@ -166,8 +166,8 @@ class GapIT {
             load.stop();
             next.awaitArchived(bench.revision());
 
-            bench.expectReplayIsTheCluster(bench.lineage);
-            bench.expectAll(load.acknowledged());
+            bench.expectReplayMatchesCluster(bench.lineage);
+            bench.expectAllArchived(load.acknowledged());
             assertThat(next.status().gaps()).isEmpty();
             assertThat(next.status().spooledSegments()).isZero();
         }
@@ -177,7 +177,7 @@ class GapIT {
     @Test
     @Tag("full")
     void catchesUpOnBacklogLargerThanHeap() throws Exception {
-        try (var bench = ArchiveBench.start(root, VERSION, 1)) {
+        try (var bench = ArchiveFixture.start(root, VERSION, 1)) {
             try (var first = bench.archiver()) {
                 first.awaitState(State.STREAMING);
             }
@@ -196,7 +196,7 @@ class GapIT {
                             bench, List.of("-Xmx%dm".formatted(HEAP_MEBIBYTES)));
             try {
                 await("the backlog to be archived")
-                        .atMost(ArchiveBench.DEADLINE.multipliedBy(3))
+                        .atMost(ArchiveFixture.DEADLINE.multipliedBy(3))
                         .pollInterval(Duration.ofMillis(500))
                         .failFast("the archiver exited", () -> !process.isAlive())
                         .until(() -> newest(bench) == bench.revision());
@@ -230,8 +230,8 @@ class GapIT {
                                     Optional.empty()));
             var keys = new S3Keys(S3Server.ACCESS_KEY_ID, S3Server.SECRET_ACCESS_KEY);
             var store = Stores.open(address, StoreSettings.DEFAULT.withKeys(keys));
-            try (var bench = ArchiveBench.start(root, VERSION, 1, store);
-                    var load = Load.later(bench)) {
+            try (var bench = ArchiveFixture.start(root, VERSION, 1, store);
+                    var load = Load.prepare(bench)) {
                 var archiver = bench.archiver();
                 archiver.awaitState(State.STREAMING);
                 load.begin();
@@ -246,8 +246,8 @@ class GapIT {
                 load.stop();
                 archiver.awaitArchived(bench.revision());
 
-                bench.expectReplayIsTheCluster(bench.lineage);
-                bench.expectAll(load.acknowledged());
+                bench.expectReplayMatchesCluster(bench.lineage);
+                bench.expectAllArchived(load.acknowledged());
                 assertThat(archiver.status().gaps()).isEmpty();
                 assertThat(archiver.status().connections()).isOne();
             }
@@ -256,22 +256,24 @@ class GapIT {
 
     @Test
     void pausesWithoutLossWhenSpoolIsFull() throws Exception {
-        try (var bench = ArchiveBench.start(root, VERSION, 1);
-                var load = Load.later(bench)) {
+        try (var bench = ArchiveFixture.start(root, VERSION, 1);
+                var load = Load.prepare(bench)) {
             var archiver = withFullSpool(bench, load);
             makeStoreAvailable();
             load.stop();
             archiver.awaitArchived(bench.revision());
 
-            bench.expectReplayIsTheCluster(bench.lineage);
-            bench.expectAll(load.acknowledged());
+            bench.expectReplayMatchesCluster(bench.lineage);
+            bench.expectAllArchived(load.acknowledged());
             assertThat(archiver.status().gaps()).isEmpty();
         }
     }
 
     /// Starts an archiver, makes the store unavailable, and writes until the spool is full.
-    private ArchiveBench.Running withFullSpool(ArchiveBench bench, Load load) throws Exception {
-        var archiver = bench.archiver("spool", ArchiveBench.SETTINGS.withLimits(8 << 10, 100_000));
+    private ArchiveFixture.RunningArchiver withFullSpool(ArchiveFixture bench, Load load)
+            throws Exception {
+        var archiver =
+                bench.archiver("spool", ArchiveFixture.SETTINGS.withLimits(8 << 10, 100_000));
         archiver.awaitState(State.STREAMING);
         load.begin();
         archiver.awaitArchived(10);
@@ -283,8 +285,8 @@ class GapIT {
 
     @Test
     void recordsGapForCompactionWhileSpoolIsFull() throws Exception {
-        try (var bench = ArchiveBench.start(root, VERSION, 1);
-                var load = Load.later(bench)) {
+        try (var bench = ArchiveFixture.start(root, VERSION, 1);
+                var load = Load.prepare(bench)) {
             var archiver = withFullSpool(bench, load);
             long compacted = load.lastRevision();
             bench.cluster.etcdctl(bench.cluster.member(1), "compact", "" + compacted);
@@ -315,8 +317,8 @@ class GapIT {
 
     @Test
     void recordsGapWhenCompactionOvertakesArchiver() throws Exception {
-        try (var bench = ArchiveBench.start(root, VERSION, 1);
-                var load = Load.later(bench)) {
+        try (var bench = ArchiveFixture.start(root, VERSION, 1);
+                var load = Load.prepare(bench)) {
             long archived;
             try (var archiver = bench.archiver()) {
                 archiver.awaitState(State.STREAMING);
@@ -354,8 +356,8 @@ class GapIT {
 
     @Test
     void takesSnapshotWhenTooFarBehind() throws Exception {
-        try (var bench = ArchiveBench.start(root, VERSION, 1);
-                var load = Load.later(bench)) {
+        try (var bench = ArchiveFixture.start(root, VERSION, 1);
+                var load = Load.prepare(bench)) {
             try (var archiver = bench.archiver()) {
                 archiver.awaitState(State.STREAMING);
                 load.begin();
@@ -363,7 +365,7 @@ class GapIT {
             }
             awaitWrites(load, 200);
             load.stop();
-            var next = bench.archiver("spool", ArchiveBench.SETTINGS.withLimits(1 << 20, 100));
+            var next = bench.archiver("spool", ArchiveFixture.SETTINGS.withLimits(1 << 20, 100));
             next.awaitArchived(bench.revision());
 
             // Nothing was compacted, so the new snapshot contains the skipped history.
@@ -377,11 +379,11 @@ class GapIT {
     /// A busy cluster is always ahead of the snapshot by the time it is stored.
     @Test
     void streamsFromItsOwnSnapshotOnBusyCluster() throws Exception {
-        try (var bench = ArchiveBench.start(root, VERSION, 1);
-                var load = Load.on(bench, bench.endpoints())) {
+        try (var bench = ArchiveFixture.start(root, VERSION, 1);
+                var load = Load.start(bench, bench.endpoints())) {
             awaitWrites(load, 20);
 
-            var archiver = bench.archiver("spool", ArchiveBench.SETTINGS.withLimits(1 << 20, 1));
+            var archiver = bench.archiver("spool", ArchiveFixture.SETTINGS.withLimits(1 << 20, 1));
 
             archiver.awaitState(State.STREAMING);
             load.stop();
@@ -391,8 +393,8 @@ class GapIT {
 
     @Test
     void startsNewLineageAfterRollback() throws Exception {
-        try (var bench = ArchiveBench.start(root, VERSION, 1);
-                var load = Load.later(bench)) {
+        try (var bench = ArchiveFixture.start(root, VERSION, 1);
+                var load = Load.prepare(bench)) {
             var member = bench.cluster.member(1);
             var copy = root.resolve("copy");
             var archiver = bench.archiver();
@@ -419,13 +421,13 @@ class GapIT {
             }
             var next = bench.archiver();
             await("another lineage")
-                    .atMost(ArchiveBench.DEADLINE)
-                    .until(() -> !bench.side().current().equals(bench.lineage));
+                    .atMost(ArchiveFixture.DEADLINE)
+                    .until(() -> !bench.context().currentLineage().equals(bench.lineage));
             next.awaitArchived(bench.revision());
             bench.cluster.etcdctl(member, "put", "after", "1");
             next.awaitArchived(bench.revision());
 
-            var current = bench.side().current();
+            var current = bench.context().currentLineage();
             assertThat(next.status().lineage()).contains(current);
             assertThat(next.status().forks()).isOne();
             assertThat(bench.archived(bench.lineage, 1)).isEqualTo(all);

@@ -31,14 +31,14 @@ final class Load implements AutoCloseable {
         this.keys = keys;
     }
 
-    static Load on(ArchiveBench bench, List<Endpoint> endpoints) throws EtcdException {
+    static Load start(ArchiveFixture bench, List<Endpoint> endpoints) throws EtcdException {
         var load = new Load(KeyValueClient.of(endpoints, bench.cluster.tls(), DEADLINE));
         load.begin();
         return load;
     }
 
     /// Creates a load that does not write until [#begin] is called.
-    static Load later(ArchiveBench bench) throws EtcdException {
+    static Load prepare(ArchiveFixture bench) throws EtcdException {
         return new Load(KeyValueClient.of(bench.endpoints(), bench.cluster.tls(), DEADLINE));
     }
 

@@ -37,7 +37,7 @@ final class PodWrites implements AutoCloseable {
 
     static final int HOT_KEYS = 20_000;
     private static final int VALUE_BYTES = 256;
-    private static final Duration CALL = Duration.ofSeconds(30);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
 
     private static final double SECOND_NANOS = 1e9;
 
@@ -48,13 +48,13 @@ final class PodWrites implements AutoCloseable {
     }
 
     public static void main(String[] arguments) throws Exception {
-        try (var writes = toTheNamed()) {
+        try (var writes = fromEnvironment()) {
             writes.put(Integer.parseInt(arguments[0]));
         }
     }
 
     /// Connects to the cluster that the `ETCDCTL_*` variables identify.
-    static PodWrites toTheNamed() throws Exception {
+    static PodWrites fromEnvironment() throws Exception {
         var tls =
                 new ClientTls(
                         Path.of(System.getenv("ETCDCTL_CACERT")),
@@ -142,7 +142,7 @@ final class PodWrites implements AutoCloseable {
 
     private static <T> T await(Future<T> call)
             throws InterruptedException, ExecutionException, TimeoutException {
-        return call.get(CALL.toSeconds(), TimeUnit.SECONDS);
+        return call.get(CALL_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     /// Spreads the writes deterministically over the hot keys.

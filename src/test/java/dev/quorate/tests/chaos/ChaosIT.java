@@ -10,7 +10,7 @@ import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RecordingWriter;
 import dev.quorate.tests.fixture.RunningCommand;
 import dev.quorate.tests.fixture.Volume;
-import dev.quorate.tests.healing.DaemonTestCluster;
+import dev.quorate.tests.repair.DaemonTestCluster;
 
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;

@@ -13,7 +13,7 @@ import dev.quorate.tests.fixture.Relay;
 import dev.quorate.tests.fixture.RunningCommand;
 import dev.quorate.tests.fixture.SlowDisk;
 import dev.quorate.tests.fixture.Volume;
-import dev.quorate.tests.healing.DaemonTestCluster;
+import dev.quorate.tests.repair.DaemonTestCluster;
 
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;

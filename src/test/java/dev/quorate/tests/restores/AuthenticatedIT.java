@@ -19,15 +19,15 @@ class AuthenticatedIT {
     @ParameterizedTest
     @ValueSource(strings = {"3.4.23", "3.5.35", "3.6.16", "3.7.3"})
     void archivesVerifiesAndRestoresChangesAndLeases(String version) throws Exception {
-        try (var bench = PointBench.start(root.resolve("home"), version)) {
-            bench.archiveNoMore();
+        try (var bench = RestoreFixture.start(root.resolve("home"), version)) {
+            bench.stopArchiver();
             for (var user : new String[] {"root", "quorate"}) {
                 bench.etcdctl("user", "add", user, "--no-password");
                 bench.etcdctl("user", "grant-role", user, "root");
             }
             bench.etcdctl("auth", "enable");
             bench.manager.succeed("backup", "now", "-c", "dev");
-            bench.archive();
+            bench.startArchiver();
             bench.grant(7, 1800);
             bench.awaitArchived(bench.change("put", "leased", "first", "--lease", "7"));
             long revision = bench.change("put", "leased", "wanted", "--lease", "7");
@@ -53,13 +53,13 @@ class AuthenticatedIT {
                 bench.manager.succeed("cluster", "destroy", "again", "--confirm", "again");
             }
             await("an archived HashKV sample that verifies the snapshot")
-                    .atMost(PointBench.DEADLINE)
+                    .atMost(RestoreFixture.DEADLINE)
                     .until(() -> verifyAfterChange(bench), "hashkv"::equals);
         }
     }
 
     /// Makes a change first, because samples are uploaded with the next change.
-    private static String verifyAfterChange(PointBench bench) throws Exception {
+    private static String verifyAfterChange(RestoreFixture bench) throws Exception {
         bench.awaitArchived(bench.change("put", "any", "1"));
         var verified =
                 bench.manager.succeed(

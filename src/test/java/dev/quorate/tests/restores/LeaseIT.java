@@ -18,7 +18,7 @@ class LeaseIT {
 
     @Test
     void restoresLeaseWithoutKeysUntilItIsRevoked() throws Exception {
-        try (var bench = PointBench.start(root.resolve("home"), "3.6.16")) {
+        try (var bench = RestoreFixture.start(root.resolve("home"), "3.6.16")) {
             var retained = grant(bench, 1800);
             var revoked = grant(bench, 900);
             awaitRestored(bench, Map.of(retained, 1800L, revoked, 900L));
@@ -31,7 +31,7 @@ class LeaseIT {
 
     @Test
     void restoresRegrantedLeaseWithNewTtl() throws Exception {
-        try (var bench = PointBench.start(root.resolve("home"), "3.6.16")) {
+        try (var bench = RestoreFixture.start(root.resolve("home"), "3.6.16")) {
             bench.grant(7, 900);
             bench.change("put", "leader", "one", "--lease", "7");
             bench.manager.succeed("backup", "now", "-c", "dev");
@@ -45,20 +45,20 @@ class LeaseIT {
         }
     }
 
-    private static long grant(PointBench bench, int seconds) throws Exception {
+    private static long grant(RestoreFixture bench, int seconds) throws Exception {
         var output = bench.etcdctl("lease", "grant", "" + seconds);
         return Long.parseUnsignedLong(output.split(" ", -1)[1], 16);
     }
 
     /// Retries, because the archiver polls leases periodically and uploads them with the next
     /// change.
-    private void awaitRestored(PointBench bench, Map<Long, Long> leases) {
+    private void awaitRestored(RestoreFixture bench, Map<Long, Long> leases) {
         await(leases.toString())
-                .atMost(PointBench.DEADLINE)
+                .atMost(RestoreFixture.DEADLINE)
                 .until(() -> restored(bench), leases::equals);
     }
 
-    private Map<Long, Long> restored(PointBench bench) throws Exception {
+    private Map<Long, Long> restored(RestoreFixture bench) throws Exception {
         var revision = bench.change("put", "any", "1");
         bench.awaitArchived(revision);
         var file = root.resolve(revision + ".db");

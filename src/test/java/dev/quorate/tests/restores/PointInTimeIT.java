@@ -48,7 +48,7 @@ class PointInTimeIT {
     private static final int CHANGES = 60;
 
     @TempDir private static Path root;
-    private static PointBench bench;
+    private static RestoreFixture bench;
     private static Instant betweenChanges = Instant.EPOCH;
     private static long beforeTime;
     private static long deletedAt;
@@ -67,12 +67,13 @@ class PointInTimeIT {
     }
 
     /// Makes random changes and takes a snapshot partway through.
-    private static PointBench history(Path directory, String version, long seed) throws Exception {
-        var started = PointBench.start(directory.resolve("home"), version);
-        started.play(seed, CHANGES, 6);
+    private static RestoreFixture history(Path directory, String version, long seed)
+            throws Exception {
+        var started = RestoreFixture.start(directory.resolve("home"), version);
+        started.makeRandomChanges(seed, CHANGES, 6);
         started.manager.succeed("backup", "now", "-c", "dev");
-        started.play(seed + 1, CHANGES / 2, 6);
-        started.awaitArchived(started.truths.getLast().revision());
+        started.makeRandomChanges(seed + 1, CHANGES / 2, 6);
+        started.awaitArchived(started.expectedStates.getLast().revision());
         return started;
     }
 
@@ -81,7 +82,7 @@ class PointInTimeIT {
         bench.close();
     }
 
-    private static CommandRun restore(PointBench on, String verb, String... arguments) {
+    private static CommandRun restore(RestoreFixture on, String verb, String... arguments) {
         var command = new ArrayList<>(List.of("restore", verb, "-c", "dev"));
         command.addAll(List.of(arguments));
         if (verb.equals("run")) {
@@ -103,8 +104,8 @@ class PointInTimeIT {
         return restore(bench, "plan", arguments.toArray(String[]::new)).expect(0).json();
     }
 
-    private static PointBench.Truth expected(int number) {
-        return bench.truths.get(number);
+    private static RestoreFixture.ExpectedState expected(int number) {
+        return bench.expectedStates.get(number);
     }
 
     @Test
@@ -112,10 +113,11 @@ class PointInTimeIT {
         expectEveryRevisionRestored(bench, files);
     }
 
-    private static void expectEveryRevisionRestored(PointBench on, Path files) throws Exception {
+    private static void expectEveryRevisionRestored(RestoreFixture on, Path files)
+            throws Exception {
         int leased = 0;
         int verified = 0;
-        for (var expected : on.truths) {
+        for (var expected : on.expectedStates) {
             var file = files.resolve(expected.revision() + ".db");
 
             var restored =
@@ -129,18 +131,18 @@ class PointInTimeIT {
                             .expect(0)
                             .json();
 
-            assertThat(PointBench.pairs(file, 0)).isEqualTo(expected.pairs());
+            assertThat(RestoreFixture.pairs(file, 0)).isEqualTo(expected.pairs());
             assertThat(restored.path("verification").path("revision").asLong())
                     .isEqualTo(expected.revision());
             assertThat(restored.path("verification").path("keys").asLong())
                     .isEqualTo(expected.pairs().size());
-            leased += PointBench.leases(file).size();
+            leased += RestoreFixture.leases(file).size();
             verified += restored.path("verification").path("sample").isNull() ? 0 : 1;
         }
         assertThat(leased).as("restored leases").isPositive();
         assertThat(verified).as("restores verified against a HashKV sample").isPositive();
         try (var left = Files.list(files)) {
-            assertThat(left).hasSize(on.truths.size());
+            assertThat(left).hasSize(on.expectedStates.size());
         }
     }
 
@@ -149,8 +151,8 @@ class PointInTimeIT {
         expectClusterAtRevision(bench, expected(7));
     }
 
-    private static void expectClusterAtRevision(PointBench on, PointBench.Truth expected)
-            throws Exception {
+    private static void expectClusterAtRevision(
+            RestoreFixture on, RestoreFixture.ExpectedState expected) throws Exception {
         var highest = on.change("put", "highest", "1");
 
         var restored =
@@ -189,7 +191,7 @@ class PointInTimeIT {
             throws Exception {
         try (var other = history(directory, version, VERSION.length())) {
             expectEveryRevisionRestored(other, Files.createDirectory(directory.resolve("files")));
-            expectClusterAtRevision(other, other.truths.get(3));
+            expectClusterAtRevision(other, other.expectedStates.get(3));
         }
     }
 
@@ -204,7 +206,7 @@ class PointInTimeIT {
         assertThat(Instant.parse(plan.path("target").path("notAfter").asString()))
                 .isBeforeOrEqualTo(betweenChanges);
         assertThat(plan.path("explanation").toString()).contains("next");
-        assertThat(PointBench.pairs(file, 0))
+        assertThat(RestoreFixture.pairs(file, 0))
                 .anyMatch(pair -> pair.contains("mod " + beforeTime + " "));
     }
 
@@ -232,7 +234,7 @@ class PointInTimeIT {
         assertThat(plan.path("target").path("revision").asLong()).isEqualTo(deletedAt - 1);
         assertThat(plan.path("explanation").toString())
                 .contains("revision %d".formatted(deletedAt));
-        assertThat(PointBench.pairs(file, 0)).anyMatch(pair -> pair.startsWith("Y29uZmln="));
+        assertThat(RestoreFixture.pairs(file, 0)).anyMatch(pair -> pair.startsWith("Y29uZmln="));
         restore(bench, "plan", "--before-delete", "never", "--as", "x", "--local", "1").expect(8);
     }
 
@@ -256,19 +258,19 @@ class PointInTimeIT {
     @Test
     void keepHistoryPreservesEarlierRevisionsInFile(@TempDir Path files) throws Exception {
         var file = files.resolve("history.db");
-        var last = bench.truths.getLast();
+        var last = bench.expectedStates.getLast();
 
         var restored = toFile(file, "--to-revision", "" + last.revision(), "--keep-history");
 
         assertThat(restored.path("revision").asLong()).isEqualTo(last.revision());
         var compacted = restored.path("verification").path("compactRevision").asLong();
         var earlier =
-                bench.truths.stream()
+                bench.expectedStates.stream()
                         .filter(expected -> expected.revision() >= Math.max(1, compacted))
                         .toList();
         assertThat(earlier).hasSizeGreaterThan(1);
         for (var expected : earlier) {
-            assertThat(PointBench.pairs(file, expected.revision())).isEqualTo(expected.pairs());
+            assertThat(RestoreFixture.pairs(file, expected.revision())).isEqualTo(expected.pairs());
         }
     }
 
@@ -314,15 +316,15 @@ class PointInTimeIT {
 
     @Test
     void refusesRevisionInGapAndSuggestsNearestPoints(@TempDir Path directory) throws Exception {
-        try (var gapped = PointBench.start(directory.resolve("home"), VERSION)) {
+        try (var gapped = RestoreFixture.start(directory.resolve("home"), VERSION)) {
             var archived = gapped.change("put", "a", "1");
             gapped.awaitArchived(archived);
-            gapped.archiveNoMore();
+            gapped.stopArchiver();
             gapped.change("put", "a", "2");
             var lost = gapped.change("put", "a", "3");
             var compacted = gapped.change("put", "a", "4");
             gapped.etcdctl("compact", "" + compacted);
-            gapped.archive();
+            gapped.startArchiver();
             gapped.awaitArchived(gapped.change("put", "a", "5"));
 
             var refused =
@@ -382,7 +384,7 @@ class PointInTimeIT {
     /// @param transform transforms the HashKV samples of each segment
     private static RebuiltSnapshot rebuild(Path target, UnaryOperator<List<HashKvSample>> transform)
             throws Exception {
-        var route = bench.route(deletedAt);
+        var route = bench.chain(deletedAt);
         var altered =
                 new RestoreChain(
                         route.base(),

@@ -108,7 +108,7 @@ class KilledBackupIT {
     private static final class Scenario {
         private final StoreTree tree;
         private final List<String> options;
-        private final List<String> whole = new ArrayList<>();
+        private final List<String> completed = new ArrayList<>();
         private final Random random = new Random(SEED);
         private final InProcessCli inProcess = new InProcessCli(QUORATE.home());
 
@@ -123,7 +123,7 @@ class KilledBackupIT {
                     var progress = random.nextDouble(0.01, 0.95);
                     killAt(stage, (long) (progress * VALUES * VALUE_BYTES));
                     expectOnlyCompleteBackups();
-                    whole.add(
+                    completed.add(
                             quorate("backup", "now", "-c", "source", "-o", "json")
                                     .path("id")
                                     .asString());
@@ -151,8 +151,8 @@ class KilledBackupIT {
 
         private void expectOnlyCompleteBackups() throws Exception {
             var listed = inProcess.succeed(command("backup", "list", "-c", "source", "-o", "json"));
-            assertThat(ids(listed.json())).isEqualTo(whole);
-            assertThat(tree.whole()).hasSameSizeAs(whole);
+            assertThat(ids(listed.json())).isEqualTo(completed);
+            assertThat(tree.complete()).hasSameSizeAs(completed);
             var orphans = tree.orphans().size();
             if (orphans == 0) {
                 assertThat(listed.err()).doesNotContain("no manifest");
@@ -165,7 +165,7 @@ class KilledBackupIT {
 
         private void expectAllVerified() throws Exception {
             var verified = quorate("backup", "verify", "--all", "-c", "source", "-o", "json");
-            assertThat(ids(verified)).containsExactlyInAnyOrderElementsOf(whole);
+            assertThat(ids(verified)).containsExactlyInAnyOrderElementsOf(completed);
             assertThat(verified.path("items"))
                     .allSatisfy(item -> assertThat(item.path("ok").asBoolean()).isTrue())
                     .allSatisfy(item ->
@@ -180,7 +180,8 @@ class KilledBackupIT {
             for (var file : tree.files()) {
                 Files.setLastModifiedTime(file, FileTime.from(Instant.now().minus(ABANDONED)));
             }
-            whole.add(quorate("backup", "now", "-c", "source", "-o", "json").path("id").asString());
+            completed.add(
+                    quorate("backup", "now", "-c", "source", "-o", "json").path("id").asString());
             inProcess.succeed(command("backup", "prune", "-c", "source", "--keep", "100", "--yes"));
 
             assertThat(partials()).isEmpty();

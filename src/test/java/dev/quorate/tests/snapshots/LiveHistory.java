@@ -38,7 +38,7 @@ import java.util.TreeSet;
 final class LiveHistory {
 
     /// @param keyValues the whole keyspace
-    record Truth(long revision, List<KeyValue> keyValues) {}
+    record Keyspace(long revision, List<KeyValue> keyValues) {}
 
     /// @param compactRevision -1 if the member was never compacted
     record Sample(long revision, long compactRevision, int hash) {}
@@ -56,7 +56,7 @@ final class LiveHistory {
     private final boolean authenticated;
     private final List<Event> events = new ArrayList<>();
     private final List<Path> bases = new ArrayList<>();
-    private final List<Truth> truths = new ArrayList<>();
+    private final List<Keyspace> keyspaces = new ArrayList<>();
     private final List<Sample> samples = new ArrayList<>();
     private final Map<Long, Long> ttls = new HashMap<>();
     private final TreeSet<Long> leases = new TreeSet<>();
@@ -105,8 +105,8 @@ final class LiveHistory {
         return bases;
     }
 
-    List<Truth> truths() {
-        return truths;
+    List<Keyspace> keyspaces() {
+        return keyspaces;
     }
 
     List<Sample> samples() {
@@ -281,7 +281,7 @@ final class LiveHistory {
 
     private void sample() {
         var all = member.all(0);
-        truths.add(new Truth(all.getHeader().getRevision(), all.getKvsList()));
+        keyspaces.add(new Keyspace(all.getHeader().getRevision(), all.getKvsList()));
         try {
             var response = member.hashKv(revision);
             samples.add(new Sample(revision, response.getCompactRevision(), response.getHash()));

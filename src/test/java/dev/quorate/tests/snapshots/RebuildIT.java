@@ -12,7 +12,7 @@ import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.backup.snapshot.rebuild.RebuildResult;
 import dev.quorate.manager.etcd.proto.KeyValue;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
-import dev.quorate.tests.snapshots.LiveHistory.Truth;
+import dev.quorate.tests.snapshots.LiveHistory.Keyspace;
 
 import io.etcd.jetcd.api.LeaseTimeToLiveRequest;
 
@@ -131,7 +131,7 @@ class RebuildIT {
             try (var file = SnapshotFile.open(base)) {
                 long compacted = file.state().compactRevision();
                 var reachable =
-                        history.truths().stream()
+                        history.keyspaces().stream()
                                 .filter(expected -> expected.revision() >= compacted)
                                 .toList();
                 var expected = reachable.get(random.nextInt(reachable.size()));
@@ -164,7 +164,7 @@ class RebuildIT {
             int cycle,
             SnapshotFile base,
             LiveHistory history,
-            Truth expected,
+            Keyspace expected,
             Random random)
             throws IOException {
         var rule = version.equals("3.4.23") ? TombstoneRule.DROPPED : TombstoneRule.KEPT;
@@ -230,7 +230,7 @@ class RebuildIT {
     }
 
     private static void compare(
-            PlainMember served, RebuildResult rebuilt, Truth expected, LiveHistory history) {
+            PlainMember served, RebuildResult rebuilt, Keyspace expected, LiveHistory history) {
         if (rebuilt.report().state().authEnabled()) {
             served.authenticate();
         }
@@ -241,7 +241,7 @@ class RebuildIT {
         var hash = served.hashKv(0);
         assertThat(hash.getCompactRevision()).isEqualTo(rebuilt.report().compactRevision());
         assertThat(hash.getHash()).isEqualTo(rebuilt.report().hashKv());
-        for (var earlier : history.truths()) {
+        for (var earlier : history.keyspaces()) {
             if (earlier.revision() >= rebuilt.report().compactRevision()
                     && earlier.revision() < rebuilt.revision()) {
                 assertThat(served.keyValues(earlier.revision())).isEqualTo(earlier.keyValues());

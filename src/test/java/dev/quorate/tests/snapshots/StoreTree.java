@@ -55,7 +55,7 @@ record StoreTree(Path root) {
     }
 
     /// Lists the data files with a manifest.
-    List<Path> whole() throws IOException {
+    List<Path> complete() throws IOException {
         return files().stream()
                 .filter(file -> file.endsWith(DATA))
                 .filter(data -> Files.exists(data.resolveSibling(MANIFEST)))

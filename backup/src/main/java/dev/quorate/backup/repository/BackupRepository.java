@@ -7,11 +7,11 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.BackupCorruption;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.CatalogReader;
 import dev.quorate.backup.catalog.ClusterManifest;
-import dev.quorate.backup.catalog.Corruption;
 import dev.quorate.backup.catalog.KeyCheckValue;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Lineages;
@@ -222,7 +222,7 @@ public final class BackupRepository {
         }
     }
 
-    private static Optional<Corruption> download(
+    private static Optional<BackupCorruption> download(
             SnapshotDecoder reader, Path file, TransferListener listener) throws IOException {
         var ownerOnly =
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
@@ -252,7 +252,7 @@ public final class BackupRepository {
     /// @param level [VerificationLevel#CHECKSUM] reads the object; [VerificationLevel#STRUCTURE]
     ///   also decodes it into the scratch directory and checks the database file
     /// @return the corruption found, if any
-    public Optional<Corruption> inspect(
+    public Optional<BackupCorruption> inspect(
             Manifest manifest,
             VerificationLevel level,
             ScratchDirectory scratch,
@@ -269,7 +269,7 @@ public final class BackupRepository {
     }
 
     /// Checks a backup against its manifest, then runs an additional check on the intact file.
-    public Optional<Corruption> inspect(
+    public Optional<BackupCorruption> inspect(
             Manifest manifest,
             VerificationLevel level,
             ScratchDirectory scratch,

@@ -4,7 +4,7 @@ import com.github.luben.zstd.ZstdIOException;
 import com.github.luben.zstd.ZstdInputStream;
 import com.google.common.io.ByteStreams;
 
-import dev.quorate.backup.catalog.Corruption;
+import dev.quorate.backup.catalog.BackupCorruption;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -62,40 +62,41 @@ final class SnapshotDecoder {
     }
 
     /// Checks the digest of the stored object, which needs no identity.
-    Optional<Corruption> compareStored(TransferListener listener) throws IOException {
+    Optional<BackupCorruption> compareStored(TransferListener listener) throws IOException {
         try (var stored = stored(listener)) {
             var actual = stored.drain();
             return actual.equals(manifest.stored())
                     ? Optional.empty()
-                    : Optional.of(Corruption.of(data, difference(actual, manifest.stored())));
+                    : Optional.of(BackupCorruption.of(data, difference(actual, manifest.stored())));
         } catch (NoSuchFileException gone) {
-            return Optional.of(Corruption.of(data, "object not found"));
+            return Optional.of(BackupCorruption.of(data, "object not found"));
         } catch (UnreadableException lost) {
-            return Optional.of(Corruption.of(data, "cannot be read: " + lost.getMessage()));
+            return Optional.of(BackupCorruption.of(data, "cannot be read: " + lost.getMessage()));
         }
     }
 
     /// Decrypts and decompresses the stored object into a sink.
     ///
     /// @return the corruption found, in which case the caller must discard the output
-    Optional<Corruption> copy(OutputStream sink, TransferListener listener) throws IOException {
+    Optional<BackupCorruption> copy(OutputStream sink, TransferListener listener)
+            throws IOException {
         var raw = new DigestingOutput(sink::write);
         try (var stored = stored(listener)) {
             var broken = decode(stored, raw);
             var actual = stored.drain();
             if (!actual.equals(manifest.stored())) {
                 return Optional.of(
-                        Corruption.of(
+                        BackupCorruption.of(
                                 data,
                                 difference(actual, manifest.stored())
                                         + broken.map("; "::concat).orElse("")));
             }
             return broken.or(() -> rawMismatch(raw.digest()))
-                    .map(problem -> Corruption.of(data, problem));
+                    .map(problem -> BackupCorruption.of(data, problem));
         } catch (NoSuchFileException gone) {
-            return Optional.of(Corruption.of(data, "object not found"));
+            return Optional.of(BackupCorruption.of(data, "object not found"));
         } catch (UnreadableException lost) {
-            return Optional.of(Corruption.of(data, "cannot be read: " + lost.getMessage()));
+            return Optional.of(BackupCorruption.of(data, "cannot be read: " + lost.getMessage()));
         }
     }
 
@@ -152,25 +153,26 @@ final class SnapshotDecoder {
 
     /// Checks the structure of a decoded snapshot file and compares its statistics with the
     /// manifest.
-    Optional<Corruption> inspect(Path file) throws IOException, InterruptedException {
+    Optional<BackupCorruption> inspect(Path file) throws IOException, InterruptedException {
         try (var snapshot = SnapshotFile.open(file)) {
             return switch (snapshot.verify(TrailerRule.REQUIRED)) {
                 case SnapshotVerdict.Intact(var report) -> compare(report);
                 case SnapshotVerdict.Corrupt(var findings) -> {
                     var first = findings.getFirst();
                     yield Optional.of(
-                            new Corruption(
+                            new BackupCorruption(
                                     data, first.toString(), OptionalLong.of(first.offset())));
                 }
             };
         } catch (SnapshotException unreadable) {
             var finding = unreadable.finding();
             return Optional.of(
-                    new Corruption(data, finding.toString(), OptionalLong.of(finding.offset())));
+                    new BackupCorruption(
+                            data, finding.toString(), OptionalLong.of(finding.offset())));
         }
     }
 
-    private Optional<Corruption> compare(SnapshotReport report) {
+    private Optional<BackupCorruption> compare(SnapshotReport report) {
         var same =
                 report.revision() == manifest.revision()
                         && report.compactRevision() == manifest.compactRevision()
@@ -179,7 +181,7 @@ final class SnapshotDecoder {
         return same
                 ? Optional.empty()
                 : Optional.of(
-                        Corruption.of(
+                        BackupCorruption.of(
                                 data,
                                 "snapshot has revision %d, compact revision %d, key count %d and HashKV %d, but the manifest says %d, %d, %d and %d"
                                         .formatted(

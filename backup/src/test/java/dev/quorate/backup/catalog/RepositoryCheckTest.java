@@ -253,7 +253,7 @@ class RepositoryCheckTest {
                             BackupRepository.open(data, GoldenBackup.CLUSTER)
                                     .inspect(base, level, scratch, TransferListener.none()))
                     .get()
-                    .extracting(Corruption::problem)
+                    .extracting(BackupCorruption::problem)
                     .asString()
                     .contains("larger than the ");
         }

@@ -92,7 +92,7 @@ class TruncationTest {
                 assertThat(backups.inspect(manifest, level, scratch, TransferListener.none()))
                         .as("%s, cut at byte %d", level, length)
                         .get()
-                        .extracting(Corruption::problem)
+                        .extracting(BackupCorruption::problem)
                         .asString()
                         .startsWith("data is truncated: %d of ".formatted(length));
             }
@@ -124,7 +124,7 @@ class TruncationTest {
                                         .inspect(manifest, level, scratch, TransferListener.none()))
                         .as("%s, cut at byte %d", level, length)
                         .get()
-                        .extracting(Corruption::problem)
+                        .extracting(BackupCorruption::problem)
                         .asString()
                         .startsWith("data is truncated: ");
             }
@@ -153,7 +153,7 @@ class TruncationTest {
                                     TransferListener.none()))
                     .as("cut at byte %d", length)
                     .get()
-                    .extracting(Corruption::problem)
+                    .extracting(BackupCorruption::problem)
                     .asString()
                     .startsWith(allPages ? "TRAILER_MISSING" : "TRUNCATED");
             borders++;

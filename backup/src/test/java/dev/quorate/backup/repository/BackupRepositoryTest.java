@@ -11,8 +11,8 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.BackupCorruption;
 import dev.quorate.backup.catalog.Catalog;
-import dev.quorate.backup.catalog.Corruption;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationRecord;
@@ -216,20 +216,20 @@ class BackupRepositoryTest {
 
         assertThat(inspect(manifest, VerificationLevel.CHECKSUM))
                 .get()
-                .extracting(Corruption::problem)
+                .extracting(BackupCorruption::problem)
                 .asString()
                 .isEqualTo("object not found");
 
         Files.write(data, Arrays.copyOf(bytes, bytes.length - 1));
         assertThat(inspect(manifest, VerificationLevel.CHECKSUM))
                 .get()
-                .extracting(Corruption::problem)
+                .extracting(BackupCorruption::problem)
                 .asString()
                 .startsWith("data is truncated: ")
                 .contains("of %d bytes".formatted(bytes.length));
     }
 
-    private Optional<Corruption> inspect(Manifest manifest, VerificationLevel level)
+    private Optional<BackupCorruption> inspect(Manifest manifest, VerificationLevel level)
             throws Exception {
         return backups.inspect(
                 manifest,

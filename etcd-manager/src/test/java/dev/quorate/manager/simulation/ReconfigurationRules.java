@@ -102,7 +102,7 @@ class ReconfigurationRules {
                 .count();
     }
 
-    /// `mayRemoveMember`
+    /// Models etcd's `mayRemoveMember`.
     Optional<EtcdRejection> mayRemove(Member asked, long id, long now) {
         var config = asked.data().config();
         if (removesLearnersAlways() && config.peer(id).map(Peer::learner).orElse(false)) {

@@ -15,7 +15,7 @@ public interface KeyCount {
     long of(Cluster cluster, List<Endpoint> members, long revision)
             throws EtcdException, IOException, InterruptedException;
 
-    /// Returns a count that uses an etcd client.
+    /// Returns an implementation that asks the members, with a deadline for the request.
     static KeyCount served(Duration deadline) {
         return (cluster, members, revision) -> {
             try (var keyValues = KeyValueClient.of(members, Cluster.tls(cluster.pki()), deadline)) {

@@ -150,7 +150,7 @@ class StagedChangesTest {
         refuses(archive().withoutFallback());
     }
 
-    /// Otherwise the members of one cluster would have different leases.
+    /// Members restored before and after an interruption must get the same leases.
     @Test
     void resumesWithLeasesFromCheckpoint() throws Exception {
         var found = Optional.of(new ArchivedLeases(Map.of(7L, 60L), Set.of(7L)));

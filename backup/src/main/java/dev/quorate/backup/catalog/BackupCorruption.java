@@ -1,0 +1,46 @@
+package dev.quorate.backup.catalog;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.format.BackupId;
+import dev.quorate.backup.store.ObjectKey;
+
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/// Describes corruption found in a backup.
+///
+/// @param object the object that does not match the manifest
+/// @param atByte the offset in the uncompressed file, if known
+public record BackupCorruption(ObjectKey object, String problem, OptionalLong atByte) {
+    public static BackupCorruption of(ObjectKey object, String problem) {
+        return new BackupCorruption(object, problem, OptionalLong.empty());
+    }
+
+    /// Returns the object, offset and problem as one message.
+    public String text() {
+        return atByte.isPresent()
+                ? "%s, at uncompressed byte %d: %s".formatted(object, atByte.getAsLong(), problem)
+                : "%s: %s".formatted(object, problem);
+    }
+
+    /// Returns the error for an operation that cannot continue without this backup.
+    ///
+    /// @param alternative another backup with no known problems
+    public OperatorException exception(
+            BackupId id, String cluster, Optional<BackupId> alternative) {
+        return new OperatorException(
+                Failure.MISMATCH,
+                ErrorCode.BACKUP_DAMAGED,
+                "backup %s is corrupt: %s".formatted(id, text()),
+                "Nothing was written, and the backup store was not changed.",
+                alternative
+                        .map(other ->
+                                "use backup %s instead, which has no known problems\nquorate backup verify --all -c %s  # checks all backups"
+                                        .formatted(other, cluster))
+                        .orElse(
+                                "quorate backup now -c %s  # if the cluster is still running\notherwise restore from another copy of the backup store"
+                                        .formatted(cluster)));
+    }
+}
