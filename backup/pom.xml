@@ -9,7 +9,7 @@
     </parent>
 
     <artifactId>quorate-backup</artifactId>
-    <name>Quorate: remember</name>
+    <name>Quorate: backup</name>
     <description>Snapshots, continuous archiving, verification and retention.</description>
 
     <dependencies>

@@ -9,7 +9,7 @@
     </parent>
 
     <artifactId>quorate-etcd-manager</artifactId>
-    <name>Quorate: keep</name>
+    <name>Quorate: cluster manager</name>
     <description>Cluster lifecycle: specs, observation, planning and reconciliation.</description>
 
     <dependencies>

@@ -9,7 +9,7 @@
     </parent>
 
     <artifactId>quorate-restore</artifactId>
-    <name>Quorate: return</name>
+    <name>Quorate: restore</name>
     <description>Point-in-time restore, key restore and restore drills.</description>
 
     <properties>

@@ -11,7 +11,7 @@
 
     <artifactId>quorate-tests</artifactId>
     <name>Quorate: end to end</name>
-    <description>Real etcd processes, real S3 over HTTP, real command lines; and the conventions of the house.</description>
+    <description>Tests against real etcd, S3 and the command line, and checks of the project conventions.</description>
 
     <properties>
         <repository.root>${project.basedir}/../..</repository.root>
@@ -35,31 +35,31 @@
             <version>${project.version}</version>
             <scope>test</scope>
         </dependency>
-        <!-- Formatting as a test: a plugin would parse with Maven's own Java, which is older than ours. -->
+        <!-- Formatting is checked by a test, because a plugin would parse with Maven's JDK, which may be older. -->
         <dependency>
             <groupId>com.google.googlejavaformat</groupId>
             <artifactId>google-java-format</artifactId>
             <scope>test</scope>
         </dependency>
-        <!-- Architecture as a test: who may use whom, read from class files. -->
+        <!-- Checks the architecture rules against the class files. -->
         <dependency>
             <groupId>com.tngtech.archunit</groupId>
             <artifactId>archunit</artifactId>
             <scope>test</scope>
         </dependency>
-        <!-- Bytes that nobody thought of: a fuzzer that is led by the code that it reaches. -->
+        <!-- Coverage-guided fuzzing. -->
         <dependency>
             <groupId>com.code-intelligence</groupId>
             <artifactId>jazzer</artifactId>
             <scope>test</scope>
         </dependency>
-        <!-- Waits for what real processes do, with an end. -->
+        <!-- Waits for conditions, with a timeout. -->
         <dependency>
             <groupId>org.awaitility</groupId>
             <artifactId>awaitility</artifactId>
             <scope>test</scope>
         </dependency>
-        <!-- The simulation's model of etcd, to be held against the real one. -->
+        <!-- The simulation's model of etcd, which is compared with real etcd. -->
         <dependency>
             <groupId>dev.quorate</groupId>
             <artifactId>quorate-etcd-manager</artifactId>
@@ -67,7 +67,7 @@
             <type>test-jar</type>
             <scope>test</scope>
         </dependency>
-        <!-- The contract of a store, to be run against S3. -->
+        <!-- The backup store contract test, which runs against S3 here. -->
         <dependency>
             <groupId>dev.quorate</groupId>
             <artifactId>quorate-backup</artifactId>
@@ -100,8 +100,8 @@
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-failsafe-plugin</artifactId>
                 <configuration>
-                    <!-- Most of them start much and do little of it for long: the optimizing compiler is for few
-                         methods, which saves a quarter of the processor's time. -->
+                    <!-- These tests run little code for long, so C2 is limited to a few methods. That saves
+                         a quarter of the CPU time. -->
                     <argLine>
                         ${test.jvm.arguments} -Dquorate.fork=${surefire.forkNumber}
                         -XX:+UnlockDiagnosticVMOptions -XX:-DisplayVMOutput
@@ -137,7 +137,7 @@
                         <artifactId>s3proxy</artifactId>
                         <version>${s3proxy.version}</version>
                         <exclusions>
-                            <!-- Clouds that it could store to. -->
+                            <!-- Unused cloud backends. -->
                             <exclusion>
                                 <groupId>com.azure</groupId>
                                 <artifactId>*</artifactId>
@@ -156,7 +156,7 @@
                             </exclusion>
                         </exclusions>
                     </dependency>
-                    <!-- An older one that its dependencies bring lacks a class, and it does not start. -->
+                    <!-- S3Proxy does not start with the older version that its dependencies bring in. -->
                     <dependency>
                         <groupId>com.fasterxml.jackson.core</groupId>
                         <artifactId>jackson-annotations</artifactId>
