@@ -2,6 +2,7 @@ package dev.quorate.tests.conventions;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 
 import org.junit.jupiter.api.Test;
@@ -19,7 +20,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// What the documentation says is there, and what is there is said.
+/// Checks that the documentation matches the code and the repository layout.
 class DocumentationTest {
     private static final Set<String> TOP_LEVEL =
             Set.of(
@@ -41,26 +42,9 @@ class DocumentationTest {
     private static final Pattern PACKAGE = Pattern.compile("dev\\.quorate(\\.[a-z]\\w*)+");
     private static final Pattern VARIABLE = Pattern.compile("\\bQUORATE_[A-Z][A-Z_]*[A-Z]\\b");
 
-    private static final Pattern CODE =
-            Pattern.compile("\"([A-Z][A-Z_]{3,})\"|\\b([A-Z_]+)\\(\\d+, Failure");
+    private static final Pattern ERROR_CODE_ROW = Pattern.compile("(?m)^\\| `(\\w+)` \\| \\S");
 
-    /// What is refused to typed commands alone, and words that are no codes.
-    private static final Set<String> NEVER_THE_DAEMONS =
-            Set.of(
-                    "QUARANTINE_NOT_FOUND",
-                    "FIRST_START_LOST",
-                    "HOST_UNREACHABLE",
-                    "LC_ALL",
-                    "STALE_DATA_COPY",
-                    "MEMBER",
-                    "NOT_A_MEMBER",
-                    "BOOTSTRAP_TIMEOUT",
-                    "NO_LEADER",
-                    "NO_SUCCESSOR",
-                    "PATH",
-                    "SPEC_NOT_APPLICABLE");
-
-    /// Spelled in two halves, so that this file may contain it.
+    /// The markers are split so that this file does not match.
     private static final Pattern UNFINISHED =
             Pattern.compile("\\b(TO" + "DO|FIX" + "ME|XX" + "X)\\b");
 
@@ -82,7 +66,7 @@ class DocumentationTest {
     }
 
     @Test
-    void pathsNamedInTheDocumentationExist() {
+    void documentedPathsExist() {
         assertThat(named(REPOSITORY_PATH))
                 .isNotEmpty()
                 .filteredOn(path -> !Files.exists(repository.root().resolve(path)))
@@ -90,22 +74,24 @@ class DocumentationTest {
     }
 
     @Test
-    void packagesNamedInTheDocumentationExist() {
-        assertThat(packages()).isNotEmpty().containsAll(named(PACKAGE));
+    void documentedPackagesExist() {
+        assertThat(repository.sources().stream().map(this::packageOf).distinct())
+                .isNotEmpty()
+                .containsAll(named(PACKAGE));
     }
 
     @Test
-    void everyPackageHasItsLineInTheArchitecture() {
+    void architectureListsEveryPackage() {
         String architecture = Repository.read(repository.root().resolve("docs/ARCHITECTURE.md"));
 
         assertThat(packages())
-                .as("packages without a line in docs/ARCHITECTURE.md, section Modules")
+                .as("packages missing from the table in docs/ARCHITECTURE.md")
                 .filteredOn(name -> !architecture.contains("| `" + name + "` |"))
                 .isEmpty();
     }
 
     @Test
-    void theTopLevelHoldsOnlyWhatTheHousePlanNames() throws IOException {
+    void topLevelContainsOnlyExpectedEntries() throws IOException {
         assertThat(names(repository.root()))
                 .filteredOn(name -> !name.startsWith(".") && !name.equals("target"))
                 .isSubsetOf(TOP_LEVEL);
@@ -113,7 +99,7 @@ class DocumentationTest {
     }
 
     @Test
-    void nothingIsLeftUnfinished() {
+    void noFileContainsAnUnfinishedWorkMarker() {
         List<Path> texts = texts();
 
         assertThat(texts)
@@ -123,7 +109,7 @@ class DocumentationTest {
     }
 
     @Test
-    void everyExitCodeIsInTheReference() {
+    void referenceListsEveryExitCode() {
         String reference =
                 Repository.read(repository.root().resolve("docs/reference/exit-codes.md"));
 
@@ -133,25 +119,17 @@ class DocumentationTest {
     }
 
     @Test
-    void everyRefusalOfTheDaemonIsInItsGuide() {
-        String guide = Repository.read(repository.root().resolve("docs/guide/daemon.md"));
-        String manager = "etcd-manager/src/main/java/dev/quorate/manager/";
-        Set<String> codes =
-                Stream.of("plan", "host")
-                        .flatMap(part -> repository.files(manager + part, ".java").stream())
-                        .flatMap(source -> CODE.matcher(Repository.read(source)).results())
-                        .map(code -> code.group(1) == null ? code.group(2) : code.group(1))
-                        .filter(code -> !NEVER_THE_DAEMONS.contains(code))
-                        .collect(Collectors.toCollection(TreeSet::new));
+    void referenceListsExactlyTheErrorCodes() {
+        String reference =
+                Repository.read(repository.root().resolve("docs/reference/error-codes.md"));
 
-        assertThat(codes)
-                .contains("QUORUM_LOST", "DIGEST_MISMATCH")
-                .filteredOn(code -> !guide.contains("`" + code + "`"))
-                .isEmpty();
+        assertThat(ERROR_CODE_ROW.matcher(reference).results().map(row -> row.group(1)))
+                .containsExactlyInAnyOrderElementsOf(
+                        Stream.of(ErrorCode.values()).map(ErrorCode::name).toList());
     }
 
     @Test
-    void everyEnvironmentVariableIsInTheReference() {
+    void referenceListsEveryEnvironmentVariable() {
         String reference =
                 Repository.read(repository.root().resolve("docs/reference/environment.md"));
         Set<String> used =
@@ -177,7 +155,7 @@ class DocumentationTest {
         return parts.length == 1 || anchors(Repository.read(file)).contains(parts[1]);
     }
 
-    /// The anchors that code hosts give to headings.
+    /// Returns the anchors that GitHub generates for the headings.
     private static Set<String> anchors(String text) {
         return withoutCodeBlocks(text)
                 .lines()
@@ -187,7 +165,7 @@ class DocumentationTest {
                 .collect(Collectors.toSet());
     }
 
-    /// Everything in inline code on any page that is of this form as a whole.
+    /// Returns the inline code spans of all pages that fully match the pattern.
     private Set<String> named(Pattern form) {
         return pages().stream()
                 .flatMap(page ->
@@ -204,15 +182,20 @@ class DocumentationTest {
                 .toList();
     }
 
-    /// The product's packages, without the one that all modules share.
+    /// Returns the main packages, except the root package.
     private Set<String> packages() {
         return Repository.MODULES.keySet().stream()
                 .flatMap(module -> repository.files(module + "/src/main/java", ".java").stream())
-                .map(repository::relative)
-                .map(source ->
-                        source.replaceFirst(".*src/main/java/(.*)/.*", "$1").replace('/', '.'))
+                .map(this::packageOf)
                 .filter(name -> !name.equals("dev.quorate"))
                 .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    private String packageOf(Path source) {
+        return repository
+                .relative(source)
+                .replaceFirst(".*src/(?:main|test)/java/(.*)/.*", "$1")
+                .replace('/', '.');
     }
 
     private List<Path> texts() {

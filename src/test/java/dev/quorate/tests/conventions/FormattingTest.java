@@ -17,9 +17,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// All sources look as google-java-format writes them (AOSP: 4 spaces, 100 columns).
+/// Checks that all sources are formatted with google-java-format (AOSP: 4 spaces, 100 columns).
 ///
-/// With `-Dformat=apply` it rewrites what differs instead of failing.
+/// With `-Dformat=apply`, reformats the files instead of failing.
 class FormattingTest {
     private static final boolean APPLY = "apply".equals(System.getProperty("format"));
 
@@ -40,12 +40,12 @@ class FormattingTest {
                                 .map(repository::relative)
                                 .toList())
                 .as(
-                        "rewrite them: mvn -Dquick -pl src/test -am test -Dtest=FormattingTest"
+                        "to reformat: mvn -Dquick -pl src/test -am test -Dtest=FormattingTest"
                                 + " -Dsurefire.failIfNoSpecifiedTests=false -Dformat=apply")
                 .isEmpty();
     }
 
-    /// @return false also for what was rewritten
+    /// Returns whether the file needs formatting. In apply mode, reformats it and returns false.
     private boolean differs(Path source) {
         try {
             String actual = Files.readString(source);
@@ -54,7 +54,7 @@ class FormattingTest {
                 return false;
             }
             if (APPLY) {
-                Files.writeString(source, settle(formatted));
+                Files.writeString(source, formatUntilStable(formatted));
             }
             return !APPLY;
         } catch (IOException | FormatterException e) {
@@ -63,14 +63,14 @@ class FormattingTest {
     }
 
     @Test
-    void findsWhatIsNotFormatted() throws FormatterException {
-        String crooked = "class A {int a ;\n}\n";
+    void reformatsUnformattedSource() throws FormatterException {
+        String unformatted = "class A {int a ;\n}\n";
 
-        assertThat(format(crooked)).isEqualTo("class A {\n    int a;\n}\n");
+        assertThat(format(unformatted)).isEqualTo("class A {\n    int a;\n}\n");
     }
 
-    /// The formatter wraps a long string first and indents what it wrapped the next time.
-    private String settle(String source) throws FormatterException {
+    /// Formats until the result is stable. A wrapped string is only indented in the next pass.
+    private String formatUntilStable(String source) throws FormatterException {
         String next = format(source);
         for (int round = 0; round < ROUNDS_MAX && !next.equals(source); round++) {
             source = next;

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// The tables of what can go wrong name tests, and they are there.
+/// Checks that the reliability tables cover the required failures and refer to existing tests.
 class ReliabilityTableTest {
     private static final String RELIABILITY = "docs/reference/reliability.md";
     private static final String PEER_FAULTS = "docs/reference/peer-faults.md";
@@ -31,7 +31,7 @@ class ReliabilityTableTest {
 
     @ParameterizedTest
     @ValueSource(strings = {RELIABILITY, PEER_FAULTS})
-    void namesTestsThatAreThere(String page) {
+    void everyRowRefersToExistingTests(String page) {
         var tests = tests();
         var missing = new ArrayList<String>();
         rows(page)
@@ -45,9 +45,8 @@ class ReliabilityTableTest {
         assertThat(missing).isEmpty();
     }
 
-    /// The most damaging of all that is known to have happened, as far as one machine can show it.
-    /// Upgrades, another authority, hosts over SSH and stores that refuse to delete are missing, as
-    /// they are in the product.
+    /// The most damaging known failures that can be tested on one machine. Upgrades, CA rotation,
+    /// SSH hosts and immutable stores are omitted because Quorate does not support them.
     private static final List<String> MOST_DAMAGING =
             List.of(
                     "A-01", "A-02", "A-07", "A-10", "B-05", "B-07", "D-03", "G-01", "G-02", "G-03",
@@ -55,7 +54,7 @@ class ReliabilityTableTest {
                     "T-01");
 
     @Test
-    void hasARowForWhatHasToBeShown() {
+    void tablesCoverTheRequiredFailures() {
         var required =
                 Stream.of(
                                 IntStream.rangeClosed(1, 10).mapToObj("P-%02d"::formatted),

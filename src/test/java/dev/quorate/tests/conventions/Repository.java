@@ -9,10 +9,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/// The checkout that is being tested: its modules, their sources and their class files.
+/// Gives tests access to the modules, sources and class files of the checkout.
 final class Repository {
-    /// The directory of each product module, and a pattern for what follows `dev.quorate` in its
-    /// packages.
+    /// Maps each module's directory to a pattern for its package names after `dev.quorate`.
     static final Map<String, String> MODULES =
             Map.of(
                     "certs",
@@ -34,7 +33,7 @@ final class Repository {
         this.root = root;
     }
 
-    /// The checkout named by the system property `quorate.root`, which the build sets.
+    /// Returns the checkout in the system property `quorate.root`, which the build sets.
     static Repository current() {
         String root =
                 Objects.requireNonNull(
@@ -47,13 +46,13 @@ final class Repository {
         return root;
     }
 
-    /// Every Java source of every module, tests included, generated ones not; sorted.
+    /// Returns all main and test sources in sorted order, except generated ones.
     List<Path> sources() {
         return sourceRoots().flatMap(directory -> walk(directory, ".java")).sorted().toList();
     }
 
-    /// Class files of the product. Fails when a module has sources that were not compiled, so that
-    /// no rule passes because there was nothing to look at.
+    /// Returns the main class directories. Fails if a module was not compiled, because rules would
+    /// then pass without checking it.
     List<Path> mainClasses() {
         return MODULES.keySet().stream()
                 .filter(module -> hasSources(module, "src/main/java"))
@@ -61,7 +60,7 @@ final class Repository {
                 .toList();
     }
 
-    /// Class files of all tests that are compiled; single modules may be built without.
+    /// Returns the test class directories that exist. A partial build may omit some.
     List<Path> testClasses() {
         return Stream.concat(MODULES.keySet().stream(), Stream.of(TESTS))
                 .map(module -> root.resolve(module).resolve("target/test-classes"))
@@ -69,12 +68,12 @@ final class Repository {
                 .toList();
     }
 
-    /// Files below a directory of the checkout whose name ends so, sorted; none if it is absent.
+    /// Returns the sorted files with this suffix below a directory, which may not exist.
     List<Path> files(String directory, String suffix) {
         return walk(root.resolve(directory), suffix).sorted().toList();
     }
 
-    /// A path as a person would write it: relative to the checkout.
+    /// Returns the path relative to the checkout.
     String relative(Path file) {
         return root.relativize(file).toString();
     }
