@@ -21,6 +21,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -75,7 +77,10 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
         }
         var err = commandLine.getErr();
         err.println("error: " + printable(message));
-        UnmatchedArgumentException.printSuggestions(problem, err);
+        var suggestions = new StringWriter();
+        if (UnmatchedArgumentException.printSuggestions(problem, new PrintWriter(suggestions))) {
+            err.println("       " + printable(suggestions.toString()));
+        }
         err.println("       " + unchanged);
         err.println("next:  " + remedy);
         err.flush();

@@ -73,7 +73,8 @@ class UsageErrorTest {
 
     @Test
     void suggestsSimilarCommand() {
-        assertThat(shell.run("cluster", "statsu").err()).contains("cluster status");
+        assertThat(shell.run("cluster", "statsu").err())
+                .contains("\n       Did you mean: cluster status");
         assertThat(shell.run("clsuter").err()).contains("cluster");
     }
 

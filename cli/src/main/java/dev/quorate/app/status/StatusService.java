@@ -40,7 +40,8 @@ public record StatusService(AppContext app) {
     /// The default time that a member has to respond.
     public static final Duration PROBE_TIMEOUT = Duration.ofMillis(1500);
 
-    private static final Duration LIST_PROBE_TIMEOUT = Duration.ofSeconds(1);
+    /// Generous, because `cluster list` has no option to extend it on a busy machine.
+    private static final Duration LIST_PROBE_TIMEOUT = AppContext.PROBE_TIMEOUT;
 
     /// Probes a cluster and returns its status.
     ///
