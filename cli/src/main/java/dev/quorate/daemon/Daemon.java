@@ -148,7 +148,7 @@ public final class Daemon {
     }
 
     private void supervise(DaemonLock lock) throws IOException, InterruptedException {
-        LOG.atInfo().addKeyValue("epoch", lock.epoch()).log("daemon is active");
+        LOG.atInfo().log("daemon is active");
         try (lock;
                 var clusters =
                         new ClusterSupervisor(

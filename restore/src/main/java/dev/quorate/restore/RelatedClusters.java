@@ -11,8 +11,6 @@ import dev.quorate.restore.rebuild.RevisionBump;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import tools.jackson.core.JacksonException;
-
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -84,11 +82,11 @@ public record RelatedClusters(List<FileClusterState> clusters) {
             var served = Optional.<Long>empty();
             try {
                 served = RestoreCheckpoint.read(cluster).map(RestoreCheckpoint::served);
-            } catch (JacksonException damaged) {
+            } catch (OperatorException corrupt) {
                 ahead += RevisionBump.REVISIONS;
                 LOG.atWarn()
                         .addKeyValue("cluster", cluster.name())
-                        .log("cannot read the restore checkpoint: {}", damaged.getMessage());
+                        .log("cannot read the restore checkpoint: {}", corrupt.problem());
             }
             for (var known :
                     List.of(

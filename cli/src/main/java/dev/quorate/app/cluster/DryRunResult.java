@@ -20,7 +20,7 @@ public record DryRunResult(
     public record Step(String step, String reason, QuorumAfter quorum) {}
 
     /// The voter counts after a step.
-    public record QuorumAfter(int voters, int healthy, int need, int tolerate) {}
+    public record QuorumAfter(int voters, int healthy, int required, int failureTolerance) {}
 
     public static DryRunResult of(String cluster, PlanPreview preview) {
         var end =

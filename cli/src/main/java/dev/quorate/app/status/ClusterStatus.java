@@ -36,8 +36,8 @@ public record ClusterStatus(
         Optional<RunningOperation> operation,
         RemediationStatus automation,
         Optional<String> next) {
-    /// The quorum arithmetic. `tolerate` is negative if quorum is lost.
-    public record QuorumStatus(int voters, int healthy, int need, int tolerate) {}
+    /// The quorum arithmetic. `failureTolerance` is negative if quorum is lost.
+    public record QuorumStatus(int voters, int healthy, int required, int failureTolerance) {}
 
     /// The address of the backup store, and whether new backups are encrypted.
     public record BackupTarget(String store, boolean encrypted) {}

@@ -67,7 +67,7 @@ public final class ClusterStatusCommand extends BaseCommand {
                                 member.state() == State.SLOW
                                         || member.state() == State.UNRESPONSIVE)
                         .count();
-        return late > 0 && status.quorum().healthy() + late >= status.quorum().need();
+        return late > 0 && status.quorum().healthy() + late >= status.quorum().required();
     }
 
     private void printText(ClusterStatus status) {

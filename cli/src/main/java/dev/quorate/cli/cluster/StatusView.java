@@ -131,7 +131,7 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                 .formatted(
                         quorum.healthy(),
                         quorum.voters(),
-                        quorum.need(),
+                        quorum.required(),
                         leader,
                         status.confirmed() ? "" : " (the member list may be stale)");
     }

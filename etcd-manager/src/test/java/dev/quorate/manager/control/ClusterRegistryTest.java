@@ -150,8 +150,8 @@ class ClusterRegistryTest {
                 .as("choosing free ports requires all specs")
                 .isThrownBy(() -> clusters().specs())
                 .withMessageContaining("the ports of cluster other")
-                .satisfies(unknown ->
-                        assertThat(unknown.remedy()).contains("correct " + file, "-f FILE"));
+                .satisfies(
+                        unknown -> assertThat(unknown.remedy()).contains("fix " + file, "-f FILE"));
         assertThat(clusters().readableSpecs())
                 .as("drills are short-lived")
                 .extracting(ClusterSpec::name)
