@@ -34,7 +34,7 @@ class AuthenticationIT {
     }
 
     @ParameterizedTest
-    @FieldSource("dev.quorate.tests.fixture.EtcdPrograms#VERSIONS")
+    @FieldSource("dev.quorate.tests.fixture.EtcdTestBinaries#VERSIONS")
     void membersStayHealthyAndPermissionErrorShowsRemedy(String version) {
         quorate.succeed("cluster", "create", "dev", "--local", "1", "--etcd-version", version);
         etcdctl("put", "k", "v");
