@@ -179,7 +179,8 @@ class UsageErrorTest {
                 .last()
                 .asString()
                 .contains(
-                        "record the member ID of dev-3", "voters=3, healthy=3, need=2, tolerate=1");
+                        "record the member ID of dev-3",
+                        "voters=3, healthy=3, required=2, failureTolerance=1");
     }
 
     @Test
