@@ -426,6 +426,8 @@ class BackupIT {
 
     @Test
     void statusShowsLastBackup() throws Exception {
+        // etcd reports no HashKV at a compacted revision, and another test compacts the latest one.
+        put("status", 1);
         quorate("backup", "now", "-c", "dev").expect(0);
 
         assertThat(quorate("cluster", "status", "dev").out())
