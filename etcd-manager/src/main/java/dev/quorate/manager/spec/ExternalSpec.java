@@ -1,0 +1,54 @@
+package dev.quorate.manager.spec;
+
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/// Describes how to connect to a cluster that Quorate backs up but does not manage. Credentials are
+/// referenced by path and read again when needed, because the cluster's owner renews them.
+///
+/// @param endpoints at least one client URL, all `https` or all `http`, each with a host and a
+///   port; the other members come from the member list
+/// @param caFile the CAs that sign the server certificates; empty for the CAs of this machine
+/// @param client the client certificate, if etcd requires one
+/// @param login the etcd user, if authentication is enabled
+/// @param installation selects the restore procedure in the runbook
+public record ExternalSpec(
+        List<URI> endpoints,
+        Optional<Path> caFile,
+        Optional<ClientCertificate> client,
+        Optional<Login> login,
+        Installation installation) {
+
+    public ExternalSpec {
+        endpoints = List.copyOf(endpoints);
+    }
+
+    /// A PEM certificate and its private key.
+    public record ClientCertificate(Path certFile, Path keyFile) {}
+
+    /// An etcd user and the file whose first line is the password.
+    public record Login(String user, Path passwordFile) {}
+
+    /// The software that installed etcd and owns its membership.
+    public enum Installation {
+        KUBEADM,
+        KUBESPRAY,
+        K3S,
+        RKE2,
+        DEBIAN,
+        OTHER;
+
+        /// Returns the name used in specs and output.
+        public String label() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /// Returns whether the endpoints use TLS.
+    public boolean usesTls() {
+        return endpoints.getFirst().getScheme().equals("https");
+    }
+}
