@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /// Decodes `spec.backup`.
 public final class BackupDecoder {
@@ -26,6 +27,10 @@ public final class BackupDecoder {
             new RetentionSettings(7, Duration.ofDays(14), 30, 12);
     public static final FlushSettings FLUSH_DEFAULT =
             new FlushSettings(Duration.ofSeconds(5), 4L << 20);
+
+    /// The settings of a spec without a `backup` section: hourly snapshots, continuous archiving
+    /// and daily verification.
+    public static final BackupSettings DEFAULT = new BackupDecoder(Optional.empty()).settings();
 
     private static final String STORE_REMEDY =
             "use file:///srv/backups or s3://bucket/prefix, or omit the field";
@@ -61,14 +66,33 @@ public final class BackupDecoder {
                 section.flatMap(BackupDecoder::store),
                 recipients("encryption", SectionSchema.ENCRYPTION),
                 recipients("escrow", SectionSchema.ESCROW),
-                section.flatMap(backup -> backup.section("snapshots", SectionSchema.SNAPSHOTS))
-                        .flatMap(ScheduleDecoder::schedule),
-                section.flatMap(backup -> backup.section("archive", SectionSchema.ARCHIVE))
-                        .map(BackupDecoder::flush),
+                unlessDisabled(
+                        "snapshots",
+                        SectionSchema.SNAPSHOTS,
+                        snapshots ->
+                                ScheduleDecoder.schedule(
+                                        snapshots, ScheduleDecoder.SNAPSHOTS_DEFAULT),
+                        ScheduleDecoder.SNAPSHOTS_DEFAULT),
+                unlessDisabled(
+                        "archive", SectionSchema.ARCHIVE, BackupDecoder::flush, FLUSH_DEFAULT),
                 retention.orElse(RETENTION_DEFAULT),
-                section.flatMap(backup ->
-                                backup.section("verification", SectionSchema.VERIFICATION))
-                        .flatMap(ScheduleDecoder::verification));
+                unlessDisabled(
+                        "verification",
+                        SectionSchema.VERIFICATION,
+                        ScheduleDecoder::verification,
+                        ScheduleDecoder.VERIFICATION_DEFAULT));
+    }
+
+    /// Returns the settings of a feature that is on by default, or empty for `enabled: false`. The
+    /// other fields are validated in both cases.
+    private <T> Optional<T> unlessDisabled(
+            String name, SectionSchema part, Function<Section, T> decoder, T otherwise) {
+        var inner = section.flatMap(backup -> backup.section(name, part));
+        var enabled =
+                inner.flatMap(feature ->
+                        feature.optional("enabled", Scalar::asBoolean, "use true or false"));
+        var settings = inner.map(decoder).orElse(otherwise);
+        return enabled.orElse(true) ? Optional.of(settings) : Optional.empty();
     }
 
     private List<String> recipients(String name, SectionSchema part) {

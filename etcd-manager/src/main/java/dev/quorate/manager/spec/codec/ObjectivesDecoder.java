@@ -27,7 +27,7 @@ final class ObjectivesDecoder {
                         section.refuse(
                                 "rpo",
                                 "cannot be met without archiving or scheduled snapshots",
-                                "add backup.archive or backup.snapshots, or remove rpo");
+                                "enable backup.archive or backup.snapshots, or remove rpo");
                     }
                     backup.archive()
                             .map(FlushSettings::flushEvery)

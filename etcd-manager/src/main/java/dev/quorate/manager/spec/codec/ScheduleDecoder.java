@@ -18,7 +18,12 @@ import java.util.regex.Pattern;
 /// Decodes the schedules `spec.backup.snapshots`, `spec.backup.verification` and `spec.drills`.
 public final class ScheduleDecoder {
     public static final ZoneId ZONE_DEFAULT = ZoneId.of("UTC");
-    public static final int SHARE_DEFAULT = 10;
+    static final int SHARE_DEFAULT = 10;
+    static final CronSchedule SNAPSHOTS_DEFAULT =
+            new CronSchedule(Cron.parse("0 * * * *"), ZONE_DEFAULT);
+    static final VerificationSettings VERIFICATION_DEFAULT =
+            new VerificationSettings(
+                    new CronSchedule(Cron.parse("30 4 * * *"), ZONE_DEFAULT), SHARE_DEFAULT);
 
     private static final String CRON_REMEDY =
             "use minute, hour, day of month, month and day of week, for example \"0 * * * *\"";
@@ -29,9 +34,19 @@ public final class ScheduleDecoder {
 
     private ScheduleDecoder() {}
 
-    /// Returns the schedule, or empty if it is invalid.
+    /// Returns the schedule of a section that requires `cron`, or empty if it is invalid.
     static Optional<CronSchedule> schedule(Section section) {
-        var cron = section.require("cron", value -> Cron.parse(value.text()), CRON_REMEDY);
+        return inZone(
+                section, section.require("cron", value -> Cron.parse(value.text()), CRON_REMEDY));
+    }
+
+    /// Returns the schedule of a section in which `cron` is optional.
+    static CronSchedule schedule(Section section, CronSchedule otherwise) {
+        var cron = section.optional("cron", value -> Cron.parse(value.text()), CRON_REMEDY);
+        return inZone(section, Optional.of(cron.orElse(otherwise.cron()))).orElse(otherwise);
+    }
+
+    private static Optional<CronSchedule> inZone(Section section, Optional<Cron> cron) {
         var zone =
                 section.has("timeZone")
                         ? section.optional("timeZone", ScheduleDecoder::zone, ZONE_REMEDY)
@@ -39,10 +54,10 @@ public final class ScheduleDecoder {
         return cron.flatMap(due -> zone.map(clocks -> new CronSchedule(due, clocks)));
     }
 
-    static Optional<VerificationSettings> verification(Section section) {
+    static VerificationSettings verification(Section section) {
         var share = section.optional("share", ScheduleDecoder::share, SHARE_REMEDY);
-        return schedule(section)
-                .map(due -> new VerificationSettings(due, share.orElse(SHARE_DEFAULT)));
+        return new VerificationSettings(
+                schedule(section, VERIFICATION_DEFAULT.schedule()), share.orElse(SHARE_DEFAULT));
     }
 
     /// Rejects offsets such as `+02:00`: they ignore daylight saving time, which is rarely

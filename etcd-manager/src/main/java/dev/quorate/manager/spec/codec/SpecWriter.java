@@ -15,7 +15,9 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
 
 import java.time.Duration;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /// Writes a spec as YAML, with every field in a fixed order. Defaults are written too, so that
 /// changing a default later does not affect existing clusters. [SpecReader#readStored] reads the
@@ -89,14 +91,11 @@ public final class SpecWriter {
     private void backup(BackupSettings backup) {
         open(1, "backup");
         backup.store().ifPresent(this::store);
-        backup.snapshots()
-                .ifPresent(snapshots -> {
-                    open(2, "snapshots");
-                    schedule(3, snapshots);
-                });
-        backup.archive()
-                .ifPresent(archive -> {
-                    open(2, "archive");
+        feature("snapshots", backup.snapshots(), snapshots -> schedule(3, snapshots));
+        feature(
+                "archive",
+                backup.archive(),
+                archive -> {
                     duration(3, "flushEvery", archive.flushEvery());
                     literal(3, "flushBytes", new ByteSize(archive.flushBytes()).toString());
                 });
@@ -113,12 +112,19 @@ public final class SpecWriter {
         duration(3, "window", backup.retention().window());
         number(3, "daily", backup.retention().daily());
         number(3, "weekly", backup.retention().weekly());
-        backup.verification()
-                .ifPresent(verification -> {
-                    open(2, "verification");
+        feature(
+                "verification",
+                backup.verification(),
+                verification -> {
                     schedule(3, verification.schedule());
                     literal(3, "share", verification.sharePercent() + "%");
                 });
+    }
+
+    /// Writes a backup feature. A missing section would be read back as enabled.
+    private <T> void feature(String key, Optional<T> settings, Consumer<T> fields) {
+        open(2, key);
+        settings.ifPresentOrElse(fields, () -> literal(3, "enabled", "false"));
     }
 
     private void objectives(ObjectiveSettings objectives) {

@@ -4,18 +4,13 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.ClusterSpec.EtcdSettings;
 import dev.quorate.manager.spec.ClusterSpec.ObjectiveSettings;
-import dev.quorate.manager.spec.ClusterSpec.VerificationSettings;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.codec.BackupDecoder;
 import dev.quorate.manager.spec.codec.EtcdDecoder;
 import dev.quorate.manager.spec.codec.ReplacementDecoder;
-import dev.quorate.manager.spec.codec.ScheduleDecoder;
 import dev.quorate.manager.spec.codec.SpecDecoder;
-import dev.quorate.manager.spec.cron.Cron;
-import dev.quorate.manager.spec.cron.CronSchedule;
 import dev.quorate.manager.spec.value.DataDirectory;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -89,21 +84,9 @@ public final class LocalClusterSpec {
                 new EtcdSettings(EtcdDecoder.QUOTA_DEFAULT.bytes(), COMPACTION),
                 SpecDecoder.TLS_DEFAULT,
                 ReplacementDecoder.DEFAULT,
-                new BackupSettings(
-                        Optional.empty(),
-                        List.of(),
-                        Optional.of(schedule("0 * * * *")),
-                        Optional.of(BackupDecoder.FLUSH_DEFAULT),
-                        BackupDecoder.RETENTION_DEFAULT,
-                        Optional.of(
-                                new VerificationSettings(
-                                        schedule("30 4 * * *"), ScheduleDecoder.SHARE_DEFAULT))),
+                BackupDecoder.DEFAULT,
                 ObjectiveSettings.NONE,
                 Optional.empty());
-    }
-
-    private static CronSchedule schedule(String cron) {
-        return new CronSchedule(Cron.parse(cron), ScheduleDecoder.ZONE_DEFAULT);
     }
 
     /// Returns a copy with additional local hosts, numbered after the highest existing one. The

@@ -84,14 +84,20 @@ public record SectionSchema(String path, List<String> keys, Map<String, String> 
                     Map.of());
 
     public static final SectionSchema SNAPSHOTS =
-            new SectionSchema("spec.backup.snapshots", List.of("cron", "timeZone"), Map.of());
+            new SectionSchema(
+                    "spec.backup.snapshots", List.of("enabled", "cron", "timeZone"), Map.of());
 
     public static final SectionSchema ARCHIVE =
-            new SectionSchema("spec.backup.archive", List.of("flushEvery", "flushBytes"), Map.of());
+            new SectionSchema(
+                    "spec.backup.archive",
+                    List.of("enabled", "flushEvery", "flushBytes"),
+                    Map.of());
 
     public static final SectionSchema VERIFICATION =
             new SectionSchema(
-                    "spec.backup.verification", List.of("cron", "timeZone", "share"), Map.of());
+                    "spec.backup.verification",
+                    List.of("enabled", "cron", "timeZone", "share"),
+                    Map.of());
 
     public static final SectionSchema OBJECTIVES =
             new SectionSchema("spec.objectives", List.of("rpo", "rto"), Map.of());

@@ -106,10 +106,13 @@ class SpecReaderTest {
                                 new BackupSettings(
                                         Optional.empty(),
                                         List.of(),
-                                        Optional.empty(),
-                                        Optional.empty(),
+                                        Optional.of(schedule("0 * * * *", "UTC")),
+                                        Optional.of(
+                                                new FlushSettings(Duration.ofSeconds(5), 4L << 20)),
                                         new RetentionSettings(7, Duration.ofDays(14), 30, 12),
-                                        Optional.empty()),
+                                        Optional.of(
+                                                new VerificationSettings(
+                                                        schedule("30 4 * * *", "UTC"), 10))),
                                 ObjectiveSettings.NONE,
                                 Optional.empty()));
     }
@@ -119,12 +122,39 @@ class SpecReaderTest {
     }
 
     @Test
-    void emptyArchiveSectionEnablesArchivingWithDefaults() {
-        var spec = new SpecText(SMALLEST + "  backup: {archive: {}}\n").spec();
+    void specWithOnlyAStoreGetsSnapshotsArchivingAndVerification() {
+        var store = "file:///srv/backups";
+        var spec = new SpecText(SMALLEST + "  backup: {store: '%s'}\n".formatted(store)).spec();
+        assertThat(spec)
+                .isEqualTo(new SpecText(SMALLEST).spec().withStore(StoreAddress.parse(store)));
+    }
 
-        assertThat(spec.backup().archive())
-                .contains(new FlushSettings(Duration.ofSeconds(5), 4L << 20));
-        assertThat(spec.backup().snapshots()).isEmpty();
+    @Test
+    void cronIsOptionalForSnapshotsAndVerification() {
+        var backup =
+                new SpecText(
+                                SMALLEST
+                                        + "  backup: {snapshots: {timeZone: Asia/Tokyo},"
+                                        + " verification: {enabled: true, share: 50%}}\n")
+                        .spec()
+                        .backup();
+        assertThat(backup.snapshots()).contains(schedule("0 * * * *", "Asia/Tokyo"));
+        assertThat(backup.verification())
+                .contains(new VerificationSettings(schedule("30 4 * * *", "UTC"), 50));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"snapshots", "archive", "verification"})
+    void disablesOnlyTheNamedFeatureAndStoresThatChoice(String feature) {
+        var spec =
+                new SpecText(SMALLEST + "  backup: {%s: {enabled: false}}\n".formatted(feature))
+                        .spec();
+        assertThat(spec.backup().snapshots().isEmpty()).isEqualTo(feature.equals("snapshots"));
+        assertThat(spec.backup().archive().isEmpty()).isEqualTo(feature.equals("archive"));
+        assertThat(spec.backup().verification().isEmpty())
+                .isEqualTo(feature.equals("verification"));
+        assertThat(new SpecText(SpecWriter.yaml(spec)).read(SpecOrigin.STORED).orThrow())
+                .isEqualTo(spec);
     }
 
     @Test

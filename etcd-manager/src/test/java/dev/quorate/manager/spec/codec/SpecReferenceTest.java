@@ -93,6 +93,12 @@ class SpecReferenceTest {
                         "spec.backup.archive.flushBytes",
                         "`" + new ByteSize(BackupDecoder.FLUSH_DEFAULT.flushBytes()) + "`")
                 .containsEntry(
+                        "spec.backup.snapshots.cron",
+                        "`" + ScheduleDecoder.SNAPSHOTS_DEFAULT.cron().text() + "`")
+                .containsEntry(
+                        "spec.backup.verification.cron",
+                        "`" + ScheduleDecoder.VERIFICATION_DEFAULT.schedule().cron().text() + "`")
+                .containsEntry(
                         "spec.backup.snapshots.timeZone", "`" + ScheduleDecoder.ZONE_DEFAULT + "`")
                 .containsEntry(
                         "spec.backup.verification.share",
