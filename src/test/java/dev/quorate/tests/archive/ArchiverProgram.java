@@ -7,7 +7,7 @@ import dev.quorate.backup.repository.CrashingStore;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.etcd.Endpoint;
-import dev.quorate.manager.etcd.grpc.ClientTls;
+import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -64,9 +64,9 @@ final class ArchiverProgram {
                         ArchiverProgram.class.getName(),
                         bench.root.toString(),
                         bench.lineage.text(),
-                        tls.caBundle().toString(),
-                        tls.certificate().toString(),
-                        tls.key().toString()));
+                        tls.caFile().orElseThrow().toString(),
+                        tls.client().orElseThrow().certFile().toString(),
+                        tls.client().orElseThrow().keyFile().toString()));
         bench.endpoints().forEach(endpoint -> command.add("" + endpoint.port()));
         return new ProcessBuilder(command)
                 .redirectErrorStream(true)
@@ -83,7 +83,8 @@ final class ArchiverProgram {
         }
         var root = Path.of(arguments[0]);
         var tls =
-                new ClientTls(Path.of(arguments[2]), Path.of(arguments[3]), Path.of(arguments[4]));
+                ClientCredentials.mutualTls(
+                        Path.of(arguments[2]), Path.of(arguments[3]), Path.of(arguments[4]));
         var calls = Integer.getInteger(CALLS, Integer.MAX_VALUE);
         try (var store =
                         new CrashingStore(

@@ -1,7 +1,7 @@
 package dev.quorate.tests.archive;
 
 import dev.quorate.manager.etcd.Endpoint;
-import dev.quorate.manager.etcd.grpc.ClientTls;
+import dev.quorate.manager.etcd.grpc.ClientCredentials;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
@@ -56,7 +56,7 @@ final class PodWrites implements AutoCloseable {
     /// Connects to the cluster that the `ETCDCTL_*` variables identify.
     static PodWrites fromEnvironment() throws Exception {
         var tls =
-                new ClientTls(
+                ClientCredentials.mutualTls(
                         Path.of(System.getenv("ETCDCTL_CACERT")),
                         Path.of(System.getenv("ETCDCTL_CERT")),
                         Path.of(System.getenv("ETCDCTL_KEY")));
@@ -64,13 +64,15 @@ final class PodWrites implements AutoCloseable {
         return to(new Endpoint(address.getHost(), address.getPort()), tls);
     }
 
-    static PodWrites to(Endpoint endpoint, ClientTls tls) throws Exception {
+    static PodWrites to(Endpoint endpoint, ClientCredentials tls) throws Exception {
         return new PodWrites(
                 Client.builder()
                         .endpoints("https://" + endpoint)
                         .sslContext(builder ->
-                                builder.trustManager(tls.caBundle().toFile())
-                                        .keyManager(tls.certificate().toFile(), tls.key().toFile()))
+                                builder.trustManager(tls.caFile().orElseThrow().toFile())
+                                        .keyManager(
+                                                tls.client().orElseThrow().certFile().toFile(),
+                                                tls.client().orElseThrow().keyFile().toFile()))
                         .waitForReady(false)
                         .build());
     }

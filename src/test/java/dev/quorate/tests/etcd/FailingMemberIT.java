@@ -10,7 +10,7 @@ import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
 import dev.quorate.manager.etcd.Etcd.MembershipChange;
 import dev.quorate.manager.etcd.Etcd.Refusal;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.etcd.grpc.ClientTls;
+import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.fixture.EtcdProcess;
@@ -171,7 +171,11 @@ class FailingMemberIT {
     void rejectsServerCertificateFromUnknownCa() throws Exception {
         var own = cluster.tls();
         var foreign = foreignTls("another");
-        var distrusting = new ClientTls(foreign.caBundle(), own.certificate(), own.key());
+        var distrusting =
+                ClientCredentials.mutualTls(
+                        foreign.caFile().orElseThrow(),
+                        own.client().orElseThrow().certFile(),
+                        own.client().orElseThrow().keyFile());
 
         try (var mistaken = new GrpcEtcd(distrusting)) {
             assertThat(mistaken.probe(member.endpoint(), DEADLINE).problem())
@@ -185,7 +189,11 @@ class FailingMemberIT {
     @Test
     void reportsRejectedClientCertificateAsUntrusted() throws Exception {
         var foreign = foreignTls("foreign");
-        var unknown = new ClientTls(cluster.tls().caBundle(), foreign.certificate(), foreign.key());
+        var unknown =
+                ClientCredentials.mutualTls(
+                        cluster.tls().caFile().orElseThrow(),
+                        foreign.client().orElseThrow().certFile(),
+                        foreign.client().orElseThrow().keyFile());
 
         try (var mistaken = new GrpcEtcd(unknown)) {
             assertKind(
@@ -247,7 +255,7 @@ class FailingMemberIT {
                         EtcdException.class, e -> assertThat(e.kind()).isEqualTo(expected));
     }
 
-    private static ClientTls foreignTls(String name) throws IOException {
+    private static ClientCredentials foreignTls(String name) throws IOException {
         var pki =
                 ClusterPki.create(
                         root.resolve(name), name, new ClusterPki.Validity(DAY, DAY), Instant.now());

@@ -187,8 +187,10 @@ final class RestoreFixture implements AutoCloseable {
                 NettyChannelBuilder.forTarget(endpoint(cluster).toString())
                         .sslContext(
                                 GrpcSslContexts.forClient()
-                                        .trustManager(tls.caBundle().toFile())
-                                        .keyManager(tls.certificate().toFile(), tls.key().toFile())
+                                        .trustManager(tls.caFile().orElseThrow().toFile())
+                                        .keyManager(
+                                                tls.client().orElseThrow().certFile().toFile(),
+                                                tls.client().orElseThrow().keyFile().toFile())
                                         .build())
                         .build();
         try {

@@ -1,7 +1,7 @@
 package dev.quorate.tests.snapshots;
 
 import dev.quorate.manager.etcd.Endpoint;
-import dev.quorate.manager.etcd.grpc.ClientTls;
+import dev.quorate.manager.etcd.grpc.ClientCredentials;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
@@ -49,14 +49,17 @@ public final class RandomChanges implements AutoCloseable {
         this.keys = client.getKVClient();
     }
 
-    public static RandomChanges of(Endpoint endpoint, ClientTls tls, long seed) throws IOException {
+    public static RandomChanges of(Endpoint endpoint, ClientCredentials tls, long seed)
+            throws IOException {
         var client =
                 Client.builder()
                         .endpoints("https://" + endpoint)
                         .sslContext(
                                 GrpcSslContexts.forClient()
-                                        .trustManager(tls.caBundle().toFile())
-                                        .keyManager(tls.certificate().toFile(), tls.key().toFile())
+                                        .trustManager(tls.caFile().orElseThrow().toFile())
+                                        .keyManager(
+                                                tls.client().orElseThrow().certFile().toFile(),
+                                                tls.client().orElseThrow().keyFile().toFile())
                                         .build())
                         .build();
         return new RandomChanges(new Random(seed), client);

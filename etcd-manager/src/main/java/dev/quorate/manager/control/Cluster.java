@@ -8,7 +8,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.etcd.Etcd;
-import dev.quorate.manager.etcd.grpc.ClientTls;
+import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.local.LocalHost;
@@ -127,9 +127,10 @@ public final class Cluster implements AutoCloseable {
     }
 
     /// Returns the client certificate that Quorate uses to connect to the members.
-    public static ClientTls tls(ClusterPki pki) {
+    public static ClientCredentials tls(ClusterPki pki) {
         var pair = pki.client(ClusterPki.OWN_CLIENT);
-        return new ClientTls(pair.trustedFile(), pair.certificateFile(), pair.keyFile());
+        return ClientCredentials.mutualTls(
+                pair.trustedFile(), pair.certificateFile(), pair.keyFile());
     }
 
     /// Returns the daemon that currently runs for this state directory, if any.

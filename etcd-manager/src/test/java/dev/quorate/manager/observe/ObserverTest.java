@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.certs.AlternativeName;
 import dev.quorate.certs.ClusterPki;
-import dev.quorate.manager.etcd.grpc.ClientTls;
+import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.etcd.grpc.FakeEtcdServer;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
 import dev.quorate.manager.host.IdentityRecord;
@@ -71,7 +71,10 @@ class ObserverTest {
                         "m", List.of(AlternativeName.parse("127.0.0.1")), LIFE, Instant.now());
         var own = pki.client(ClusterPki.OWN_CLIENT);
         member = FakeEtcdServer.at(spec.hosts(), 0, files);
-        etcd = new GrpcEtcd(new ClientTls(own.trustedFile(), own.certificateFile(), own.keyFile()));
+        etcd =
+                new GrpcEtcd(
+                        ClientCredentials.mutualTls(
+                                own.trustedFile(), own.certificateFile(), own.keyFile()));
         observer =
                 new Observer(
                         etcd,

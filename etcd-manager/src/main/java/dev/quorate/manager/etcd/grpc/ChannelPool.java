@@ -24,15 +24,15 @@ final class ChannelPool implements AutoCloseable {
     private static final int KEEP_ALIVE_SECONDS = 10;
     private static final int KEEP_ALIVE_TIMEOUT_SECONDS = 5;
 
-    private final ClientTls tls;
+    private final ClientCredentials credentials;
 
     private final EventLoop eventLoop = SharedEventLoop.join();
     private final Executor virtualThreads = Thread::startVirtualThread;
     private final Map<Endpoint, ManagedChannel> channels = new HashMap<>();
     private boolean closed;
 
-    ChannelPool(ClientTls tls) {
-        this.tls = tls;
+    ChannelPool(ClientCredentials credentials) {
+        this.credentials = credentials;
     }
 
     /// Returns the connection to an endpoint, opening it on first use. A failed connection is
@@ -58,12 +58,14 @@ final class ChannelPool implements AutoCloseable {
     }
 
     private ManagedChannel open(Endpoint endpoint) throws EtcdException {
-        return NettyChannelBuilder.forAddress(endpoint.address(), endpoint.port())
+        var builder = NettyChannelBuilder.forAddress(endpoint.address(), endpoint.port());
+        return (credentials.tls()
+                        ? builder.sslContext(credentials.context())
+                        : builder.usePlaintext())
                 .eventLoopGroup(eventLoop)
                 .channelType(NioSocketChannel.class)
                 .executor(virtualThreads)
                 .offloadExecutor(virtualThreads)
-                .sslContext(tls.context())
                 .maxInboundMessageSize(MESSAGE_BYTES_MAX)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)

@@ -38,9 +38,8 @@ import java.util.concurrent.TimeUnit;
 public final class GrpcEtcd implements Etcd {
     private final ChannelPool channels;
 
-    /// @param tls used for every endpoint; plaintext connections are not supported
-    public GrpcEtcd(ClientTls tls) {
-        this.channels = new ChannelPool(tls);
+    public GrpcEtcd(ClientCredentials credentials) {
+        this.channels = new ChannelPool(credentials);
     }
 
     @Override

@@ -30,9 +30,8 @@ public final class GrpcWatchClient implements WatchClient {
 
     private final ChannelPool channels;
 
-    /// @param tls used for every endpoint; plaintext connections are not supported
-    public GrpcWatchClient(ClientTls tls) {
-        this.channels = new ChannelPool(tls);
+    public GrpcWatchClient(ClientCredentials credentials) {
+        this.channels = new ChannelPool(credentials);
     }
 
     @Override

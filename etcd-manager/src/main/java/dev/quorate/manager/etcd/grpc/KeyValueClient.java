@@ -66,13 +66,16 @@ public final class KeyValueClient implements AutoCloseable {
     /// @param endpoints at least one, all of the same cluster
     /// @param deadline for each call, including retries
     /// @throws EtcdException of kind `UNTRUSTED` if the TLS files cannot be used
-    public static KeyValueClient of(List<Endpoint> endpoints, ClientTls tls, Duration deadline)
+    public static KeyValueClient of(
+            List<Endpoint> endpoints, ClientCredentials credentials, Duration deadline)
             throws EtcdException {
-        var urls = endpoints.stream().map(endpoint -> "https://" + endpoint);
+        var urls =
+                endpoints.stream()
+                        .map(endpoint -> (credentials.tls() ? "https://" : "http://") + endpoint);
         var client =
                 Client.builder()
                         .endpoints(urls.toArray(String[]::new))
-                        .sslContext(tls.context())
+                        .sslContext(credentials.tls() ? credentials.context() : null)
                         // By default, a call to a cluster that is down would wait forever.
                         .waitForReady(false)
                         .interceptor(new Deadlines(deadline))

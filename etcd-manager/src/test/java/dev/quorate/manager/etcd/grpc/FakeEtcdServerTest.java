@@ -39,7 +39,7 @@ class FakeEtcdServerTest {
         try (var _ = FakeEtcdServer.at(hosts, 0, files);
                 var etcd =
                         new GrpcEtcd(
-                                new ClientTls(
+                                ClientCredentials.mutualTls(
                                         own.trustedFile(), own.certificateFile(), own.keyFile()))) {
             var probe = etcd.probe(endpoint, DEADLINE);
             assertThat(probe.problem()).isEmpty();
