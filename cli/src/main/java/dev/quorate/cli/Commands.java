@@ -14,6 +14,7 @@ import dev.quorate.cli.backup.BackupCommand;
 import dev.quorate.cli.backup.BackupExportCommand;
 import dev.quorate.cli.backup.BackupFindCommand;
 import dev.quorate.cli.backup.BackupHoldCommand;
+import dev.quorate.cli.backup.BackupImportCommand;
 import dev.quorate.cli.backup.BackupListCommand;
 import dev.quorate.cli.backup.BackupLogCommand;
 import dev.quorate.cli.backup.BackupNowCommand;
@@ -75,6 +76,9 @@ import dev.quorate.cli.schedule.ScheduleNextCommand;
 import dev.quorate.cli.schedule.SchedulePauseCommand;
 import dev.quorate.cli.schedule.ScheduleResumeCommand;
 import dev.quorate.cli.schedule.ScheduleRunCommand;
+import dev.quorate.cli.snapshot.SnapshotCommand;
+import dev.quorate.cli.snapshot.SnapshotShowCommand;
+import dev.quorate.cli.snapshot.SnapshotVerifyCommand;
 
 import picocli.CommandLine;
 
@@ -97,6 +101,7 @@ final class Commands {
                     member(),
                     backup(),
                     restore(),
+                    snapshot(),
                     dr(),
                     certs(),
                     daemon(),
@@ -189,6 +194,14 @@ final class Commands {
                 new Verb("keys", RestoreKeysCommand::new));
     }
 
+    private static Noun snapshot() {
+        return new Noun(
+                "snapshot",
+                SnapshotCommand::new,
+                new Verb("verify", SnapshotVerifyCommand::new),
+                new Verb("show", SnapshotShowCommand::new));
+    }
+
     private static Noun dr() {
         return new Noun(
                 "dr",
@@ -228,6 +241,7 @@ final class Commands {
                 new Verb("show", BackupShowCommand::new),
                 new Verb("verify", BackupVerifyCommand::new),
                 new Verb("export", BackupExportCommand::new),
+                new Verb("import", BackupImportCommand::new),
                 new Verb("prune", BackupPruneCommand::new),
                 new Verb("hold", BackupHoldCommand::new),
                 new Verb("release", BackupReleaseCommand::new),

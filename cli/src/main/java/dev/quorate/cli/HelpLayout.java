@@ -45,6 +45,8 @@ final class HelpLayout {
             Map.of(
                     "--deleted-before",
                     "Restore target",
+                    "--from-file",
+                    "Restore target",
                     "--confirm",
                     "Confirmation",
                     "--timeout",
@@ -85,7 +87,7 @@ final class HelpLayout {
                     "quorate",
                             List.of(
                                     new Group("Clusters", "cluster member certs etcdctl"),
-                                    new Group("Backup and restore", "backup restore dr"),
+                                    new Group("Backup and restore", "backup restore snapshot dr"),
                                     new Group("Operations", "daemon ops doctor etcd"),
                                     new Group("Help and setup", "demo completion version")),
                     "quorate cluster",
@@ -103,7 +105,7 @@ final class HelpLayout {
                                     new Group("Maintenance", "maintenance quarantine")),
                     "quorate backup",
                             List.of(
-                                    new Group("Snapshots", "now list show verify export"),
+                                    new Group("Snapshots", "now list show verify export import"),
                                     new Group("Point-in-time recovery", "window log find archive"),
                                     new Group(
                                             "Schedules and retention",
@@ -129,6 +131,7 @@ final class HelpLayout {
                     "member maintenance",
                     "member quarantine purge",
                     "backup now",
+                    "backup import",
                     "backup prune",
                     "backup hold",
                     "backup release",

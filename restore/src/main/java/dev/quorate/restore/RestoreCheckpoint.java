@@ -102,7 +102,8 @@ public record RestoreCheckpoint(
 
     boolean matches(RestorePlan plan) {
         var other = of(plan, origin);
-        return base.equals(other.base)
+        // The lineage of an imported file identifies its content.
+        return (base.equals(other.base) || plan.point().lineage().imported())
                 && lineage.equals(other.lineage)
                 && revision == other.revision
                 && served == other.served

@@ -72,7 +72,10 @@ final class ArchitectureRules {
                             List.of("manager.etcd.proto", "manager.release.install", "backup")),
                     entry(
                             "org.apache.commons.compress",
-                            List.of("manager.release.install", "backup.repository")),
+                            List.of(
+                                    "manager.release.install",
+                                    "backup.repository",
+                                    "backup.foreign")),
                     entry("software.amazon.awssdk", List.of("backup.store.s3")),
                     entry("org.bouncycastle", List.of("certs")),
                     entry("com.github.luben.zstd", List.of("backup")),

@@ -142,9 +142,12 @@ public record Backup(
         return lastVerification().map(VerificationRecord::at).orElse(manifest.verifiedAt());
     }
 
-    /// Returns whether the backup may be selected automatically: it is verified, not suspect, and
-    /// signed by the trusted key.
+    /// Returns whether the backup may be selected automatically: it is verified, not suspect, not
+    /// imported, and signed by the trusted key.
     public boolean selectable(VerifyingKey trusted) {
-        return signatureStatus.isSignedBy(trusted) && level().verified() && !manifest.suspect();
+        return signatureStatus.isSignedBy(trusted)
+                && level().verified()
+                && !manifest.suspect()
+                && !lineage().imported();
     }
 }

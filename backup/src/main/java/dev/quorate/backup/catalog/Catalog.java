@@ -65,12 +65,14 @@ public record Catalog(
     }
 
     /// Returns the newest backup, usable or not. An untrusted backup is returned only if there is
-    /// no trusted one, because it can claim any time.
+    /// no trusted one, because it can claim any time. Imported backups rank below the cluster's
+    /// own.
     public Optional<Backup> newest(VerifyingKey trusted) {
         return backups.stream()
                 .max(
                         Comparator.comparing((Backup backup) ->
                                         backup.signatureStatus().isSignedBy(trusted))
+                                .thenComparing(backup -> !backup.lineage().imported())
                                 .thenComparing(Backup::id));
     }
 

@@ -7,6 +7,8 @@ import java.util.regex.Pattern;
 ///
 /// @param text 16 hexadecimal digits, a hyphen, then letters and digits
 public record LineageId(String text) implements Comparable<LineageId> {
+    private static final String IMPORT_PREFIX = "0000000000000000-import";
+    private static final int IMPORT_DIGITS = 16;
     private static final Pattern FORM = Pattern.compile("[0-9a-f]{16}-[0-9a-z]{1,32}");
 
     /// @throws IllegalArgumentException if the text is not a valid lineage ID
@@ -28,6 +30,19 @@ public record LineageId(String text) implements Comparable<LineageId> {
     /// Returns etcd's cluster ID as 16 hexadecimal digits.
     public String clusterId() {
         return text.substring(0, text.indexOf('-'));
+    }
+
+    /// Returns the lineage of an imported snapshot file. Such a file does not contain a cluster ID.
+    ///
+    /// @param sha256 the digest of the database, in hexadecimal
+    public static LineageId ofImport(String sha256) {
+        return new LineageId(IMPORT_PREFIX + sha256.substring(0, IMPORT_DIGITS));
+    }
+
+    /// Returns whether this is the lineage of an imported file, whose relation to the cluster's
+    /// history is unknown.
+    public boolean imported() {
+        return text.startsWith(IMPORT_PREFIX);
     }
 
     public static boolean valid(String text) {

@@ -78,9 +78,17 @@ public record ScratchDirectory(Path directory) {
             for (var newFile : files.toList()) {
                 var name = NAME.matcher(newFile.getFileName().toString());
                 if (name.matches() && abandoned(newFile, name)) {
-                    Files.deleteIfExists(newFile);
+                    deleteIfExists(newFile);
                 }
             }
+        }
+    }
+
+    private static void deleteIfExists(Path path) throws IOException {
+        try {
+            DurableFiles.deleteTree(path);
+        } catch (NoSuchFileException _) {
+            // Another process is deleting it too.
         }
     }
 

@@ -56,7 +56,12 @@ public final class BackupDeleter {
     public List<Manifest> remove(List<Manifest> expired) throws IOException {
         var removed = new ArrayList<Manifest>();
         for (var manifest : expired.stream().sorted(Comparator.comparing(Manifest::id)).toList()) {
-            var retainedBackup = retained.get(manifest.lineage());
+            // An imported backup is alone in its lineage, so any backup of the cluster must remain
+            // instead.
+            var retainedBackup =
+                    manifest.lineage().imported()
+                            ? retained.values().stream().findAny().orElse(null)
+                            : retained.get(manifest.lineage());
             if (retainedBackup == null || retainedBackup.equals(manifest)) {
                 throw new IllegalArgumentException(
                         "no backup would remain in lineage " + manifest.lineage());

@@ -111,6 +111,10 @@ public final class Pruner {
     }
 
     private static RetentionCandidate candidate(Backup backup) {
+        if (backup.lineage().imported()) {
+            return new RetentionCandidate(
+                    backup.id(), backup.lineage(), VerificationState.IMPORTED, backup.held());
+        }
         var state =
                 !backup.level().verified()
                         ? VerificationState.UNVERIFIED

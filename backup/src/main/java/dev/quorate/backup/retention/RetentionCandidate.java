@@ -15,7 +15,9 @@ public record RetentionCandidate(
         /// backup.
         SUSPECT,
         /// Corrupt, or unreadable during its last verification.
-        UNVERIFIED
+        UNVERIFIED,
+        /// Imported from a file. It never supersedes another backup.
+        IMPORTED
     }
 
     boolean verified() {

@@ -197,6 +197,11 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
         if (candidate.held()) {
             return Optional.of("held");
         }
+        if (candidate.state() == VerificationState.IMPORTED) {
+            return chosen.newest().isEmpty()
+                    ? Optional.of("imported, and the cluster has no verified backup")
+                    : Optional.empty();
+        }
         if (anchor.isEmpty()) {
             return Optional.of("its lineage has no verified backup");
         }
@@ -232,13 +237,13 @@ public record RetentionPolicy(int keep, Duration window, int daily, int weekly) 
     }
 
     private String reasonToRemove(RetentionCandidate candidate) {
-        var why =
-                switch (candidate.state()) {
-                    case VERIFIED -> "not among " + kept();
-                    case SUSPECT -> "suspect";
-                    case UNVERIFIED -> "failed verification";
-                };
-        return why + ", older than " + days(window);
+        var old = ", older than " + days(window);
+        return switch (candidate.state()) {
+            case VERIFIED -> "not among " + kept() + old;
+            case SUSPECT -> "suspect" + old;
+            case UNVERIFIED -> "failed verification" + old;
+            case IMPORTED -> "imported, and no longer held";
+        };
     }
 
     private String kept() {

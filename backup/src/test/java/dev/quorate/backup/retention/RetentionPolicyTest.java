@@ -57,6 +57,24 @@ class RetentionPolicyTest {
     }
 
     @Test
+    void importedBackupDisplacesNoneAndExpiresWithItsHold() {
+        var own =
+                List.of(
+                        daysOld(40, VerificationState.VERIFIED),
+                        daysOld(30, VerificationState.VERIFIED));
+        var id = new BackupId(NOW, 5000);
+        var held = new RetentionCandidate(id, SECOND, VerificationState.IMPORTED, true);
+        var released = new RetentionCandidate(id, SECOND, VerificationState.IMPORTED, false);
+        assertThat(reasons(List.of(own.getFirst(), own.getLast(), held)))
+                .startsWith(reasons(own).toArray(String[]::new))
+                .endsWith("keep: held");
+        assertThat(reasons(List.of(own.getFirst(), released)))
+                .endsWith("remove: imported, and no longer held");
+        assertThat(reasons(List.of(released)))
+                .containsExactly("keep: imported, and the cluster has no verified backup");
+    }
+
+    @Test
     void countsOnlyVerifiedBackups() {
         var all =
                 List.of(

@@ -58,13 +58,7 @@ public record BackupService(AppContext app, BackupScope scope) {
             throws IOException, InterruptedException {
         var cluster = scope.cluster().orElseThrow();
         AppContext.requireNotDestroyed(cluster);
-        if (cluster.spec().backup().recipients().isEmpty()
-                && scope.address() instanceof StoreAddress.S3 s3
-                && s3.options().isRemotePlaintext()) {
-            progress.note(
-                    "warning: the backup is uploaded unencrypted over HTTP; use an https endpoint"
-                            + " or set backup.encryption.recipients in the spec");
-        }
+        warnOfPlaintextUpload(scope, progress);
         try (var lock =
                         cluster.lock(
                                 Role.BACKUP,
@@ -92,6 +86,17 @@ public record BackupService(AppContext app, BackupScope scope) {
     /// Returns the newest backup that is verified, trusted and not suspect.
     public Optional<Backup> latestGood() throws IOException {
         return scope.catalog().latest(scope.trustedKey().orElseThrow());
+    }
+
+    static void warnOfPlaintextUpload(BackupScope scope, ProgressListener progress)
+            throws IOException {
+        if (scope.cluster().orElseThrow().spec().backup().recipients().isEmpty()
+                && scope.address() instanceof StoreAddress.S3 s3
+                && s3.options().isRemotePlaintext()) {
+            progress.note(
+                    "warning: the backup is uploaded unencrypted over HTTP; use an https endpoint"
+                            + " or set backup.encryption.recipients in the spec");
+        }
     }
 
     public Listing list(ProgressListener progress) throws IOException {

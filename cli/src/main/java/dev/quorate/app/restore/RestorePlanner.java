@@ -8,6 +8,7 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.app.restore.RestoreRequest.NewCluster;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.foreign.ForeignSnapshot;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
@@ -161,6 +162,10 @@ record RestorePlanner(AppContext app, RestoreRequest request) {
     }
 
     static EtcdVersion backupVersion(RestorePoint point) {
+        if (point.lineage().imported()) {
+            return ForeignSnapshot.release(point.chain().base().manifest().etcdVersion())
+                    .orElseThrow();
+        }
         return EtcdVersion.parse(point.chain().base().manifest().etcdVersion());
     }
 }

@@ -65,7 +65,9 @@ public final class RestoreSources implements SnapshotHistorySearch {
     static RestoreSources of(
             BackupScope scope, TrustedSigners trust, InstantSource clock, ProgressListener progress)
             throws IOException, InterruptedException {
-        scope.reportUnverifiedSigner(progress);
+        if (!(trust instanceof TrustedSigners.Known)) {
+            scope.reportUnverifiedSigner(progress);
+        }
         try (var _ = progress.task("Reading the backup store and the cluster")) {
             return read(scope, trust, clock);
         }

@@ -3,8 +3,8 @@ package dev.quorate.cli.backup;
 import dev.quorate.OperatorException;
 import dev.quorate.app.backup.BackupContents;
 import dev.quorate.app.backup.BackupService;
-import dev.quorate.backup.inspect.PathDepth;
 import dev.quorate.cli.command.AfterOutputException;
+import dev.quorate.cli.option.ContentOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.output.ExitCode;
 
@@ -33,19 +33,7 @@ public final class BackupShowCommand extends RepositoryCommand {
     @Parameters(paramLabel = "ID", description = ID_HELP)
     private String id = "";
 
-    @Option(
-            names = "--depth",
-            paramLabel = "N",
-            description =
-                    "Group keys by their first N path components (default: by resource type for"
-                            + " Kubernetes keys, otherwise 1).")
-    private int depth;
-
-    @Option(
-            names = "--top",
-            paramLabel = "N",
-            description = "Number of prefixes and keys to show (default: 20).")
-    private int top = 20;
+    @Mixin private ContentOptions summary;
 
     @Option(
             names = "--manifest",
@@ -56,11 +44,7 @@ public final class BackupShowCommand extends RepositoryCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        if (depth < 0 || depth > PathDepth.PARTS_MAX || top < 1) {
-            throw usageError(
-                    "--depth must be between 0 and %d, and --top at least 1"
-                            .formatted(PathDepth.PARTS_MAX));
-        }
+        summary.validate(spec.commandLine());
         var terminal = terminal();
         try (var scope = openForReading().withIdentities(identity.identities())) {
             var service = new BackupService(app(), scope);
@@ -74,7 +58,7 @@ public final class BackupShowCommand extends RepositoryCommand {
                 contents =
                         manifestOnly
                                 ? Optional.empty()
-                                : service.contents(backup, depth, top, terminal);
+                                : service.contents(backup, summary.depth, summary.top, terminal);
             } catch (OperatorException e) {
                 if (!output.format.document()) {
                     throw e;
@@ -93,6 +77,6 @@ public final class BackupShowCommand extends RepositoryCommand {
     private void printContents(BackupService.Details details) {
         details.contents()
                 .ifPresent(contents ->
-                        new ContentView(contents, top).lines().forEach(terminal()::data));
+                        new ContentView(contents, summary.top).lines().forEach(terminal()::data));
     }
 }

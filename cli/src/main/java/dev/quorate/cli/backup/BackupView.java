@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /// Formats backups as text.
-final class BackupView {
+public final class BackupView {
     private BackupView() {}
 
     static Table table(List<BackupInfo> backups, boolean wide, Instant now) {
@@ -67,6 +67,9 @@ final class BackupView {
 
     private static String note(BackupInfo backup) {
         var notes = new ArrayList<String>();
+        if (backup.imported()) {
+            notes.add("imported");
+        }
         if (backup.held()) {
             notes.add("held");
         }
@@ -104,18 +107,32 @@ final class BackupView {
         var manifest = backup.source().manifest();
         var lines = new ArrayList<String>();
         lines.add(field("Backup", backup.id()));
-        lines.add(field("Cluster", "%s (ID %s)".formatted(backup.cluster(), backup.clusterId())));
-        lines.add(field("Lineage", backup.lineage()));
         lines.add(
                 field(
-                        "Taken",
-                        "%s from %s (ID %s), etcd %s, Quorate %s"
-                                .formatted(
-                                        Text.time(backup.takenAt()),
-                                        backup.sourceMember(),
-                                        manifest.source().member(),
-                                        backup.etcdVersion(),
-                                        manifest.toolVersion())));
+                        "Cluster",
+                        backup.imported()
+                                ? backup.cluster()
+                                : "%s (ID %s)".formatted(backup.cluster(), backup.clusterId())));
+        lines.add(field("Lineage", backup.lineage()));
+        lines.add(
+                backup.imported()
+                        ? field(
+                                "Imported",
+                                "%s from %s (modified %s), etcd %s"
+                                        .formatted(
+                                                Text.time(manifest.verifiedAt()),
+                                                backup.sourceMember(),
+                                                Text.time(backup.takenAt()),
+                                                backup.etcdVersion()))
+                        : field(
+                                "Taken",
+                                "%s from %s (ID %s), etcd %s, Quorate %s"
+                                        .formatted(
+                                                Text.time(backup.takenAt()),
+                                                backup.sourceMember(),
+                                                manifest.source().member(),
+                                                backup.etcdVersion(),
+                                                manifest.toolVersion())));
         var compacted =
                 backup.compactRevision() < 0
                         ? "never compacted"
@@ -169,7 +186,7 @@ final class BackupView {
     }
 
     /// Returns a line with a label and an aligned value.
-    static String field(String label, String value) {
+    public static String field(String label, String value) {
         return "%-10s %s".formatted(label, value);
     }
 

@@ -11,8 +11,8 @@ import java.util.Locale;
 /// Formats the contents of a snapshot as text.
 ///
 /// @param rows the maximum number of prefixes and keys to show
-record ContentView(BackupContents contents, int rows) {
-    List<String> lines() {
+public record ContentView(BackupContents contents, int rows) {
+    public List<String> lines() {
         var auth = contents.auth();
         var lines = new ArrayList<String>();
         lines.add(

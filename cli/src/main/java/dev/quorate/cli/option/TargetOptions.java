@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /// The mutually exclusive options that select a restore target.
-public final class TargetOptions {
+public class TargetOptions {
     private static final Pattern REVISION =
             Pattern.compile("(?:([0-9a-f]{16}-[0-9a-z]{1,32})@)?([0-9]+)");
 

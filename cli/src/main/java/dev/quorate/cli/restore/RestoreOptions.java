@@ -1,9 +1,20 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.app.AppContext;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.SnapshotFileService;
 import dev.quorate.app.restore.RestoreRequest;
+import dev.quorate.app.restore.RestoreService;
+import dev.quorate.cli.command.Terminal;
+import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.EtcdVersionOption;
+import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.TargetOptions;
+import dev.quorate.cli.option.TrustOption;
 import dev.quorate.manager.spec.value.DnsLabel;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.plan.TrustedSigners;
 
 import org.jspecify.annotations.Nullable;
 
@@ -12,15 +23,18 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
+import java.io.Closeable;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// The options that `restore plan` and `restore run` share.
 final class RestoreOptions {
     @ArgGroup(exclusive = true, multiplicity = "1")
-    private TargetOptions target = new TargetOptions();
+    private Target target = new Target();
 
     @Option(
             names = "--deleted-before",
@@ -107,12 +121,57 @@ final class RestoreOptions {
             throw new ParameterException(commandLine, "--deleted-before requires --before-delete");
         }
         var destination = destination(commandLine);
-        return new RestoreRequest(
-                target.target(Optional.ofNullable(deletedBefore), now, commandLine),
-                destination,
-                etcdVersion,
-                noBump,
-                keepHistory);
+        if (target.fromFile != null
+                && Stream.of("--cluster", "--store", "--identity", "--trust")
+                        .anyMatch(commandLine.getParseResult()::hasMatchedOption)) {
+            throw new ParameterException(
+                    commandLine,
+                    "--from-file cannot be used with -c, --store, --identity or --trust, which"
+                            + " select a cluster's backups");
+        }
+        var point =
+                target.fromFile != null
+                        ? new RestoreTarget.File(target.fromFile.toAbsolutePath().normalize())
+                        : target.target(Optional.ofNullable(deletedBefore), now, commandLine);
+        return new RestoreRequest(point, destination, etcdVersion, noBump, keepHistory);
+    }
+
+    /// Adds a file to the targets that every kind of restore accepts.
+    static final class Target extends TargetOptions {
+        @Option(
+                names = "--from-file",
+                paramLabel = "FILE",
+                description =
+                        "A snapshot file of any tool, instead of a backup. See quorate snapshot"
+                                + " verify for the formats.")
+        private @Nullable Path fromFile;
+    }
+
+    /// The service for one restore, and the repository that it reads from.
+    record Source(RestoreService service, Closeable repository) implements Closeable {
+        @Override
+        public void close() throws IOException {
+            repository.close();
+        }
+    }
+
+    /// Opens the repository of the cluster, or a temporary one for `--from-file`.
+    Source open(
+            AppContext app,
+            ClusterOption cluster,
+            Optional<StoreAddress> store,
+            IdentityOption identity,
+            TrustOption trust,
+            Terminal terminal)
+            throws IOException, InterruptedException {
+        if (target.fromFile != null) {
+            var staged = new SnapshotFileService(app).stage(target.fromFile, terminal);
+            var signer = new TrustedSigners.Known(staged.scope().trustedKey().orElseThrow());
+            return new Source(new RestoreService(app, staged.scope(), signer), staged::close);
+        }
+        var identities = identity.identities();
+        var scope = BackupScope.openForReading(app, cluster.name, store).withIdentities(identities);
+        return new Source(new RestoreService(app, scope, trust.of(scope)), scope::close);
     }
 
     private RestoreRequest.Destination destination(CommandLine commandLine) {

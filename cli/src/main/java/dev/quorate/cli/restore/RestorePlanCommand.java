@@ -1,8 +1,6 @@
 package dev.quorate.cli.restore;
 
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.restore.RestorePreview;
-import dev.quorate.app.restore.RestoreService;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -50,11 +48,15 @@ public final class RestorePlanCommand extends BaseCommand {
     public Integer call() throws IOException, InterruptedException {
         var request = restore.request(app().clock().instant(), spec.commandLine());
         var terminal = terminal();
-        try (var scope =
-                BackupScope.openForReading(app(), option.name, store.address(spec.commandLine()))
-                        .withIdentities(identity.identities())) {
-            switch (new RestoreService(app(), scope, trust.of(scope))
-                    .preview(request, inspect, terminal)) {
+        try (var source =
+                restore.open(
+                        app(),
+                        option,
+                        store.address(spec.commandLine()),
+                        identity,
+                        trust,
+                        terminal)) {
+            switch (source.service().preview(request, inspect, terminal)) {
                 case RestorePreview.Reachable preview ->
                         terminal.print(
                                 preview,

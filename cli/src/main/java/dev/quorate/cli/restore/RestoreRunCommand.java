@@ -1,10 +1,8 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.Text;
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreResult;
-import dev.quorate.app.restore.RestoreService;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Terminal;
@@ -33,7 +31,7 @@ import java.io.IOException;
         },
         footer = {
             "  quorate restore run -c prod --latest --as prod-new -f prod-new.yaml",
-            "  quorate restore run -c prod --before-delete /config/users --as scratch --local 1",
+            "  quorate restore run --from-file snapshot.db --as scratch --local 1",
             "  quorate restore run -c prod --store s3://etcd-backups --to-time now-1h --to-file"
                     + " prod.db"
         })
@@ -50,10 +48,15 @@ public final class RestoreRunCommand extends BaseCommand {
     public Integer call() throws IOException, InterruptedException {
         var request = restore.request(app().clock().instant(), spec.commandLine());
         var terminal = terminal();
-        try (var scope =
-                BackupScope.openForReading(app(), option.name, store.address(spec.commandLine()))
-                        .withIdentities(identity.identities())) {
-            var service = new RestoreService(app(), scope, trust.of(scope));
+        try (var source =
+                restore.open(
+                        app(),
+                        option,
+                        store.address(spec.commandLine()),
+                        identity,
+                        trust,
+                        terminal)) {
+            var service = source.service();
             var plan = service.plan(request, change.lockTimeout(), terminal);
             var preview = plan.preview();
             if (!change.dryRun || !output.format.document()) {

@@ -20,37 +20,14 @@ final class RestoreView {
 
     static List<String> plan(RestorePreview.Reachable preview) {
         var point = preview.plan().point();
-        var base = preview.base();
+
         var lines = new ArrayList<String>();
         lines.add(field("Target", target(point)));
         preview.explanation().forEach(text -> lines.add(field("", text)));
-        lines.add(
-                field(
-                        "Backup",
-                        "%s (revision %d, taken %s, verified: %s)"
-                                .formatted(
-                                        base.id(),
-                                        base.revision(),
-                                        Text.time(point.chain().base().manifest().takenAt()),
-                                        base.level())));
-        if (preview.segments().count() > 0) {
-            lines.add(
-                    field(
-                            "Replay",
-                            "%s from %s"
-                                    .formatted(
-                                            revisions(base.revision() + 1, point.revision()),
-                                            Text.count(
-                                                    preview.segments().count(),
-                                                    "archive segment"))));
+        if (!(point.target() instanceof RestoreTarget.File)) {
+            lines.addAll(download(preview));
         }
-        lines.add(
-                field(
-                        "Download",
-                        "%s (%s uncompressed)"
-                                .formatted(
-                                        Text.size(preview.bytes()),
-                                        Text.size(point.chain().rawBytes()))));
+
         lines.add(
                 field(
                         "Estimate",
@@ -60,7 +37,12 @@ final class RestoreView {
                 .map(RestoreView::contents)
                 .or(() -> preview.inspectionSkipped().map(InspectionSkipped::text))
                 .ifPresent(text -> lines.add(field("Contents", text)));
-        lines.add(field("Data loss", loss(preview.lost())));
+        lines.add(
+                field(
+                        "Data loss",
+                        point.lineage().imported()
+                                ? "all changes made after the snapshot was taken"
+                                : loss(preview.lost())));
         lines.add(
                 field(
                         "Result",
@@ -102,6 +84,41 @@ final class RestoreView {
 
     static String field(String label, String text) {
         return "%-10s %s".formatted(label, Text.printable(text));
+    }
+
+    private static List<String> download(RestorePreview.Reachable preview) {
+        var point = preview.plan().point();
+        var base = preview.base();
+        var manifest = point.chain().base().manifest();
+        var origin =
+                point.lineage().imported()
+                        ? "imported from " + manifest.source().name()
+                        : "taken " + Text.time(manifest.takenAt());
+        var lines = new ArrayList<String>();
+        lines.add(
+                field(
+                        "Backup",
+                        "%s (revision %d, %s, verified: %s)"
+                                .formatted(base.id(), base.revision(), origin, base.level())));
+        if (preview.segments().count() > 0) {
+            lines.add(
+                    field(
+                            "Replay",
+                            "%s from %s"
+                                    .formatted(
+                                            revisions(base.revision() + 1, point.revision()),
+                                            Text.count(
+                                                    preview.segments().count(),
+                                                    "archive segment"))));
+        }
+        lines.add(
+                field(
+                        "Download",
+                        "%s (%s uncompressed)"
+                                .formatted(
+                                        Text.size(preview.bytes()),
+                                        Text.size(point.chain().rawBytes()))));
+        return lines;
     }
 
     private static String target(RestorePoint point) {

@@ -49,6 +49,11 @@ record BackupFilter(RestorableCatalog catalog) {
         return backup;
     }
 
+    /// Returns the backup in the temporary repository of a [RestoreTarget.File].
+    Backup only() {
+        return named(catalog.backups().backups().getFirst().id().toString());
+    }
+
     private Optional<Backup> newest(Predicate<Backup> fits) {
         return catalog.backups().backups().stream()
                 .filter(fits)
@@ -95,6 +100,20 @@ record BackupFilter(RestorableCatalog catalog) {
     }
 
     private OperatorException allDamaged() {
+        var imported =
+                newest(backup ->
+                        backup.lineage().imported()
+                                && backup.level().verified()
+                                && catalog.signedByTrusted(backup));
+        if (imported.isPresent()) {
+            return new OperatorException(
+                    Failure.TARGET_UNREACHABLE,
+                    ErrorCode.NO_USABLE_BACKUP,
+                    "cluster %s has no usable backup of its own, and imported backups are never selected automatically"
+                            .formatted(catalog.backups().cluster()),
+                    "Nothing was changed.",
+                    "restore the newest imported backup with --to-snapshot " + imported.get().id());
+        }
         return new OperatorException(
                 Failure.TARGET_UNREACHABLE,
                 ErrorCode.NO_USABLE_BACKUP,

@@ -61,6 +61,12 @@ public record RestorableCatalog(
                 && trusted.filter(signer::equals).isPresent();
     }
 
+    /// Returns whether the backup is part of the cluster's own history, which an imported file is
+    /// not.
+    boolean takenByTrusted(Backup backup) {
+        return signedByTrusted(backup) && !backup.lineage().imported();
+    }
+
     public List<Backup> usable() {
         return backups.backups().stream().filter(this::usable).toList();
     }
@@ -97,7 +103,7 @@ public record RestorableCatalog(
     List<LineageEnd> lineageEnds() {
         return Stream.concat(
                         backups.backups().stream()
-                                .filter(this::signedByTrusted)
+                                .filter(this::takenByTrusted)
                                 .map(backup ->
                                         new LineageEnd(
                                                 backup.lineage(),

@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
+import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.backup.log.LogCatalog.Unusable;
@@ -42,17 +43,13 @@ public record RestorePointResolver(
     ///   [Failure#WRONG_KEY] if the signer is untrusted, [Failure#MISMATCH] if the backup is
     ///   corrupt
     public Resolution resolve(RestoreTarget target) throws IOException, InterruptedException {
-        if (target instanceof RestoreTarget.Snapshot(var id)) {
-            var backup = new BackupFilter(catalog).named(id);
-            return chosen(
-                    target,
-                    new RestoreChain(backup, backup.manifest().revision(), List.of()),
-                    Optional.empty(),
-                    List.of());
+        var filter = new BackupFilter(catalog);
+        if (!(target instanceof RestoreTarget.Snapshot || target instanceof RestoreTarget.File)) {
+            filter.requireAny();
         }
-        new BackupFilter(catalog).requireAny();
         return switch (target) {
-            case RestoreTarget.Snapshot _ -> throw new IllegalStateException("handled above");
+            case RestoreTarget.Snapshot(var id) -> whole(target, filter.named(id));
+            case RestoreTarget.File _ -> whole(target, filter.only());
             case RestoreTarget.Latest _ -> latest(target);
             case RestoreTarget.Revision revision -> revision(revision);
             case RestoreTarget.Time time -> time(time);
@@ -63,7 +60,11 @@ public record RestorePointResolver(
     /// Resolves the backup and revision that an interrupted restore used.
     public RestorePoint resume(RestoreTarget target, String baseId, long revision)
             throws IOException, InterruptedException {
-        var base = new BackupFilter(catalog).named(baseId);
+        // A file's ID changes with its modification time.
+        var base =
+                target instanceof RestoreTarget.File
+                        ? new BackupFilter(catalog).only()
+                        : new BackupFilter(catalog).named(baseId);
         var chain =
                 revision < base.manifest().revision()
                         ? Optional.of(new RestoreChain(base, revision, List.of()))
@@ -141,6 +142,14 @@ public record RestorePointResolver(
                         new NearestPoint(
                                 newest.lineage(), newest.last(), Optional.of(newest.until()))),
                 Optional.empty());
+    }
+
+    private Resolution whole(RestoreTarget target, Backup backup) throws IOException {
+        return chosen(
+                target,
+                new RestoreChain(backup, backup.manifest().revision(), List.of()),
+                Optional.empty(),
+                List.of());
     }
 
     private Resolution revision(RestoreTarget.Revision target) throws IOException {

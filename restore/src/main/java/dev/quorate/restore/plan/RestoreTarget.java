@@ -3,6 +3,7 @@ package dev.quorate.restore.plan;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.KeyText;
 
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -13,6 +14,9 @@ public sealed interface RestoreTarget {
 
     /// A backup, identified by its ID or a prefix of the ID.
     record Snapshot(String id) implements RestoreTarget {}
+
+    /// A snapshot file, which is the only backup of a temporary repository.
+    record File(Path path) implements RestoreTarget {}
 
     /// The state immediately after a revision.
     ///
@@ -39,6 +43,7 @@ public sealed interface RestoreTarget {
         return switch (this) {
             case Latest _ -> "latest";
             case Snapshot(var id) -> id;
+            case File(var path) -> path.toString();
             case Revision(var revision, var lineage) ->
                     lineage.map(of -> of + "@" + revision).orElse(Long.toString(revision));
             case Time(_, var text) -> text;
@@ -59,6 +64,7 @@ public sealed interface RestoreTarget {
         return switch (this) {
             case Latest _ -> "latest";
             case Snapshot _ -> "snapshot";
+            case File _ -> "file";
             case Revision _ -> "revision";
             case Time _ -> "time";
             case BeforeDelete _ -> "before-delete";

@@ -57,6 +57,6 @@ record UnreachableRevisions(RestorableCatalog catalog, Range newest) {
     }
 
     private Stream<Backup> ours() {
-        return catalog.backups().backups().stream().filter(catalog::signedByTrusted);
+        return catalog.backups().backups().stream().filter(catalog::takenByTrusted);
     }
 }

@@ -32,6 +32,8 @@ public record Corruption(Kind kind, long offset, String detail) {
         TRAILER_MISSING(Category.TRUNCATED),
         TRAILER_MISMATCH(Category.CORRUPT),
         TRAILING_BYTES(Category.CORRUPT),
+        /// The compressed file or archive around the snapshot is damaged.
+        PACKAGING_INVALID(Category.CORRUPT),
         META_INVALID(Category.CORRUPT),
         PAGE_OUT_OF_RANGE(Category.CORRUPT),
         PAGE_HEADER_INVALID(Category.CORRUPT),

@@ -1,0 +1,242 @@
+package dev.quorate.backup.foreign;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.format.BackupId;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.backup.repository.SnapshotUploader.Checked;
+import dev.quorate.backup.repository.SnapshotUploader.Draft;
+import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.snapshot.SnapshotReport;
+import dev.quorate.backup.snapshot.SnapshotVerdict;
+import dev.quorate.backup.snapshot.bolt.Corruption;
+import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
+import dev.quorate.backup.snapshot.bolt.SnapshotException;
+import dev.quorate.backup.snapshot.bolt.TrailerRule;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
+
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Collections;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// A verified snapshot file that was written by another tool.
+///
+/// @param database the bare snapshot: `file` itself, or a copy in the temporary directory
+/// @param packaging the compression and archive formats of `file`, outermost first
+/// @param entry the name of the snapshot in its archive
+/// @param modified the file's modification time; a snapshot does not record when it was taken
+public record ForeignSnapshot(
+        Path file,
+        Path database,
+        List<String> packaging,
+        Optional<String> entry,
+        Instant modified,
+        SnapshotReport report) {
+    private static final String UNCHANGED = "Nothing was changed.";
+
+    /// Unpacks the file if necessary and verifies it. The file itself is only read.
+    ///
+    /// @throws OperatorException [Failure#MISMATCH] if it is damaged, [Failure#BAD_INPUT] if it is
+    ///   not a snapshot
+    public static ForeignSnapshot open(
+            Path file, TemporaryDirectory temporary, TransferListener listener)
+            throws IOException, InterruptedException {
+        if (Files.notExists(file)) {
+            throw new OperatorException(
+                    Failure.NOT_FOUND,
+                    ErrorCode.FILE_NOT_FOUND,
+                    file + " does not exist",
+                    UNCHANGED,
+                    "check the path, then run the command again");
+        }
+        var database = file;
+        try {
+            // Opening a pipe would block until it has a writer.
+            if (Files.exists(file) && !Files.isRegularFile(file)) {
+                throw new SnapshotException(
+                        Kind.NOT_A_REGULAR_FILE, 0, "the path is a directory, device or pipe");
+            }
+            var modified =
+                    Files.getLastModifiedTime(file).toInstant().truncatedTo(ChronoUnit.MILLIS);
+            var unpacked = SnapshotUnpacker.unpack(file, temporary, listener);
+            database = unpacked.database();
+            listener.started("checking " + file.getFileName(), 0);
+            try (var snapshot = SnapshotFile.open(database)) {
+                return switch (snapshot.verify(TrailerRule.OPTIONAL)) {
+                    case SnapshotVerdict.Intact(var report) ->
+                            new ForeignSnapshot(
+                                    file,
+                                    database,
+                                    unpacked.layers(),
+                                    unpacked.entry(),
+                                    modified,
+                                    report);
+                    case SnapshotVerdict.Corrupt(var findings) ->
+                            throw refusal(file, database, cause(snapshot, findings.getFirst()));
+                };
+            }
+        } catch (SnapshotException unusable) {
+            throw refusal(file, database, unusable.finding());
+        }
+    }
+
+    /// Tells the bbolt database of another program, such as containerd, from a damaged snapshot.
+    private static Corruption cause(SnapshotFile snapshot, Corruption finding)
+            throws SnapshotException {
+        return finding.kind() == Kind.BUCKET_MISSING
+                        && Collections.disjoint(snapshot.buckets(), List.of("key", "meta"))
+                ? new Corruption(
+                        Kind.NOT_A_SNAPSHOT, 0, "it is the bbolt database of another program")
+                : finding;
+    }
+
+    private static OperatorException refusal(Path file, Path database, Corruption finding) {
+        var category =
+                finding.kind() == Kind.EMPTY
+                        ? Corruption.Category.FOREIGN
+                        : finding.kind().category();
+        var formats =
+                "use the output of etcdctl snapshot save or a copy of member/snap/db, as it is or"
+                        + " in a gzip, zstd, zip or tar file";
+        var place =
+                finding.kind() == Kind.PACKAGING_INVALID
+                        ? "at or before byte %d"
+                        : database.equals(file)
+                                ? "at byte %d"
+                                : "at byte %d of the unpacked snapshot";
+        return switch (category) {
+            case FOREIGN ->
+                    new OperatorException(
+                            Failure.BAD_INPUT,
+                            ErrorCode.NOT_A_SNAPSHOT,
+                            "%s is not an etcd snapshot: %s".formatted(file, finding.detail()),
+                            UNCHANGED,
+                            formats);
+            case UNSUPPORTED ->
+                    new OperatorException(
+                            Failure.BAD_INPUT,
+                            ErrorCode.SNAPSHOT_UNSUPPORTED,
+                            "cannot read %s: %s".formatted(file, finding.detail()),
+                            UNCHANGED,
+                            formats);
+            case UNSTABLE ->
+                    new OperatorException(
+                            Failure.FAILED,
+                            ErrorCode.CHANGED_ON_DISK,
+                            "cannot verify %s: %s".formatted(file, finding.detail()),
+                            UNCHANGED,
+                            "cp %s copy.db  # then use the copy"
+                                    .formatted(ShellText.quoted(file.toString())));
+            case TRUNCATED, CORRUPT ->
+                    new OperatorException(
+                                    Failure.MISMATCH,
+                                    ErrorCode.SNAPSHOT_CORRUPT,
+                                    "%s is damaged %s: %s"
+                                            .formatted(
+                                                    file,
+                                                    place.formatted(finding.offset()),
+                                                    finding.detail()),
+                                    UNCHANGED,
+                                    "copy the file again from its source, or use another snapshot")
+                            .with("offset", finding.offset());
+        };
+    }
+
+    /// Returns the minor version of the etcd that wrote the file, such as `3.5`. The patch version
+    /// is not recorded. Without a cluster version, as after a restore, the Raft term tells 3.5 from
+    /// 3.4.
+    public String etcdVersion() {
+        var state = report.state();
+        return Stream.of(state.storageVersion(), state.clusterVersion())
+                .filter(Objects::nonNull)
+                .flatMap(text -> EtcdVersion.reported(text).stream())
+                .findFirst()
+                .map(version -> version.major() + "." + version.minor())
+                .orElse(state.term() > 0 ? "3.5" : "3.4");
+    }
+
+    /// Returns the release to restore a file with.
+    ///
+    /// @param minor the result of [#etcdVersion]
+    /// @return empty if that minor version is not supported
+    public static Optional<EtcdVersion> release(String minor) {
+        return EtcdVersion.reported(minor + ".0")
+                .map(EtcdVersion::newestKnownPatch)
+                .filter(release -> release.toString().startsWith(minor + "."));
+    }
+
+    /// Returns the lineage of this content, so that importing or restoring it again is recognized.
+    public LineageId lineage() {
+        return LineageId.ofImport(report.sha256());
+    }
+
+    /// Returns the ID that the file has as a backup.
+    public BackupId id() {
+        return new BackupId(modified, report.revision());
+    }
+
+    /// Returns the metadata for an upload of [#withTrailer].
+    ///
+    /// @throws OperatorException [Failure#REFUSED] if no supported etcd could restore the file
+    public Draft draft(String clusterUid, AgeRecipients recipients, String toolVersion) {
+        if (release(etcdVersion()).isEmpty()) {
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.VERSION_SKEW,
+                    "%s was written by etcd %s, which is not supported"
+                            .formatted(file, etcdVersion()),
+                    UNCHANGED,
+                    "restore the file with the tools of etcd " + etcdVersion());
+        }
+        var source =
+                new Manifest.Source(
+                        Text.printable(String.valueOf(file.getFileName())),
+                        MemberId.NONE,
+                        report.revision());
+        return new Draft(
+                clusterUid,
+                lineage(),
+                lineage().clusterId(),
+                etcdVersion(),
+                source,
+                report.revision(),
+                toolVersion,
+                modified,
+                recipients,
+                () -> new Checked(report.withTrailer(), List.of()));
+    }
+
+    /// Returns the snapshot in the form that etcd streams. If it has no SHA-256 trailer, one is
+    /// appended to a copy. Call this at most once.
+    public Path withTrailer(TemporaryDirectory temporary) throws IOException {
+        if (report.trailerPresent()) {
+            return database;
+        }
+        boolean original = database.equals(file);
+        var copy = original ? temporary.resolve("copy.db", report.fileBytes()) : database;
+        try (var out = Channels.newOutputStream(DurableFiles.append(copy))) {
+            if (original) {
+                Files.copy(file, out);
+            }
+            out.write(HexFormat.of().parseHex(report.sha256()));
+        }
+        return copy;
+    }
+}

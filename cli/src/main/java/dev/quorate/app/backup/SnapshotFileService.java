@@ -1,0 +1,282 @@
+package dev.quorate.app.backup;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.app.AppContext;
+import dev.quorate.app.BuildVersion;
+import dev.quorate.app.Caller;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.encryption.AgeRecipients;
+import dev.quorate.backup.foreign.ForeignSnapshot;
+import dev.quorate.backup.foreign.TemporaryDirectory;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.SignatureStatus;
+import dev.quorate.backup.inspect.ContentReader;
+import dev.quorate.backup.inspect.PathDepth;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.SnapshotUploader.Context;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.snapshot.bolt.Corruption;
+import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.LockManager.Role;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/// Verifies, inspects and imports snapshot files of other tools, and prepares them for a restore.
+public record SnapshotFileService(AppContext app) {
+    /// The warning for a file without etcd's SHA-256 trailer.
+    public static final String NO_CHECKSUM =
+            "only the structure was checked: the file has no checksum";
+
+    private static final int NAME_DIGITS = 12;
+
+    /// A file that passed verification.
+    ///
+    /// @param packaging the compression and archive formats, outermost first
+    /// @param entry the name of the snapshot in its archive
+    /// @param checksumVerified false if the file has no checksum, so that only its structure was
+    ///   checked
+    /// @param etcdVersion the minor version
+    /// @param bytes the size of the unpacked snapshot
+    /// @param warnings inconsistencies that do not prevent etcd from starting
+    public record Verified(
+            String file,
+            List<String> packaging,
+            Optional<String> entry,
+            boolean checksumVerified,
+            String etcdVersion,
+            long revision,
+            long compactRevision,
+            long keys,
+            long hashKv,
+            boolean authEnabled,
+            long bytes,
+            List<String> warnings) {
+        static Verified of(ForeignSnapshot snapshot) {
+            var report = snapshot.report();
+            return new Verified(
+                    snapshot.file().toString(),
+                    snapshot.packaging(),
+                    snapshot.entry(),
+                    report.trailerPresent(),
+                    snapshot.etcdVersion(),
+                    report.revision(),
+                    report.compactRevision(),
+                    report.keys(),
+                    Integer.toUnsignedLong(report.hashKv()),
+                    report.state().authEnabled(),
+                    report.fileBytes(),
+                    report.warnings().stream().map(Corruption::detail).toList());
+        }
+    }
+
+    /// A verified file with its contents.
+    public record Details(@JsonUnwrapped Verified snapshot, BackupContents contents) {}
+
+    /// The backup that contains a file.
+    ///
+    /// @param created false if the same content had been imported before
+    public record Imported(
+            @JsonUnwrapped BackupInfo backup, boolean checksumVerified, boolean created) {}
+
+    /// A temporary repository whose only backup is a file. Closing it deletes the repository.
+    public record Staged(BackupScope scope, TemporaryDirectory directory) implements AutoCloseable {
+        @Override
+        public void close() throws IOException {
+            scope.close();
+            directory.close();
+        }
+    }
+
+    /// Verifies a file without using the state directory.
+    public Verified verify(Path file, ProgressListener progress)
+            throws IOException, InterruptedException {
+        try (var temporary = outsideStateDirectory();
+                var transfer = progress.transfer()) {
+            return Verified.of(ForeignSnapshot.open(file, temporary, transfer));
+        }
+    }
+
+    /// Verifies a file and summarizes its keys, without using the state directory.
+    ///
+    /// @param depth the number of path components to group keys by, or 0 for the default
+    /// @param top the number of largest keys to report
+    public Details show(Path file, int depth, int top, ProgressListener progress)
+            throws IOException, InterruptedException {
+        try (var temporary = outsideStateDirectory();
+                var transfer = progress.transfer()) {
+            var snapshot = ForeignSnapshot.open(file, temporary, transfer);
+            try (var database = SnapshotFile.open(snapshot.database())) {
+                return new Details(
+                        Verified.of(snapshot),
+                        BackupContents.of(ContentReader.read(database, new PathDepth(depth), top)));
+            }
+        }
+    }
+
+    /// Prefers `/var/tmp`, because `/tmp` is often in memory and a snapshot can have several GiB.
+    private TemporaryDirectory outsideStateDirectory() {
+        var configured = app.variables().getOrDefault("TMPDIR", "");
+        var disk = Path.of("/var/tmp");
+        var parent =
+                !configured.isEmpty()
+                        ? Path.of(configured)
+                        : Files.isWritable(disk) ? disk : Path.of("/tmp");
+        return new TemporaryDirectory(parent.resolve("quorate-" + UUID.randomUUID()));
+    }
+
+    /// Adds a file to a cluster's repository and holds it. The cluster is not contacted.
+    ///
+    /// @param lockTimeout how long to wait for another backup operation
+    public Imported importInto(
+            BackupScope scope,
+            Path file,
+            Caller caller,
+            Duration lockTimeout,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        var cluster = scope.requireOwnership();
+        var signer = cluster.pki().signer();
+        var recipients = new AgeRecipients(cluster.spec().backup().recipients());
+        recipients.check();
+        BackupService.warnOfPlaintextUpload(scope, progress);
+        // The lock keeps retention away until the backup is held.
+        try (var lock =
+                        cluster.lock(
+                                Role.BACKUP,
+                                "backup import -c " + cluster.name(),
+                                caller.user(),
+                                lockTimeout);
+                var temporary = new TemporaryDirectory(scope.scratch().newFile());
+                var transfer = progress.transfer()) {
+            var snapshot = ForeignSnapshot.open(file, temporary, transfer);
+            var draft = snapshot.draft(cluster.record().uid(), recipients, BuildVersion.read());
+            var earlier = earlierImport(scope, snapshot, signer);
+            var manifest =
+                    earlier.isPresent()
+                            ? earlier.get()
+                            : scope.repository()
+                                    .publish(
+                                            snapshot.withTrailer(temporary),
+                                            draft,
+                                            signer,
+                                            new Context(lock::check, app.clock(), transfer));
+            scope.repository().hold(manifest, "imported from " + draft.source().name(), signer);
+            var backup =
+                    new Backup(
+                            manifest,
+                            new SignatureStatus.Signed(signer.verifyingKey()),
+                            Optional.empty(),
+                            true);
+            return new Imported(
+                    BackupInfo.of(backup, scope),
+                    snapshot.report().trailerPresent(),
+                    earlier.isEmpty());
+        }
+    }
+
+    /// Returns an intact import of the same content. Deletes an interrupted or corrupt one, which
+    /// would block the upload.
+    private static Optional<Manifest> earlierImport(
+            BackupScope scope, ForeignSnapshot snapshot, SigningKey signer) throws IOException {
+        var repository = scope.repository();
+        var catalog = repository.catalog();
+        var own =
+                catalog.backups().stream()
+                        .filter(backup ->
+                                backup.signatureStatus().isSignedBy(signer.verifyingKey()))
+                        .toList();
+        var same =
+                own.stream()
+                        .filter(backup -> backup.lineage().equals(snapshot.lineage()))
+                        .findFirst();
+        if (same.filter(backup -> backup.level().verified()).isPresent()) {
+            return same.map(Backup::manifest);
+        }
+        if (own.stream()
+                .anyMatch(backup ->
+                        backup.id().equals(snapshot.id())
+                                && !backup.lineage().equals(snapshot.lineage()))) {
+            throw new OperatorException(
+                    Failure.REFUSED,
+                    ErrorCode.OBJECT_EXISTS,
+                    "cannot import %s: backup %s has the same time and revision, but other content"
+                            .formatted(snapshot.file(), snapshot.id()),
+                    "Nothing was changed.",
+                    "touch %s  # then run the same command again"
+                            .formatted(ShellText.quoted(snapshot.file().toString())));
+        }
+        if (same.isPresent()) {
+            repository.release(same.get().manifest());
+            repository.delete(same.get().manifest());
+        }
+        repository.deleteOrphans(
+                catalog.orphans().stream()
+                        .filter(orphan -> orphan.data().text().contains(snapshot.lineage().text()))
+                        .toList(),
+                Instant.MAX);
+        return Optional.empty();
+    }
+
+    /// Imports a file into a temporary repository, so that it is restored with the same steps and
+    /// checks as a backup.
+    public Staged stage(Path file, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var stateDirectory = app.stateDirectory();
+        var scratch = ScratchDirectory.at(stateDirectory.scratch());
+        var directory = new TemporaryDirectory(scratch.newFile());
+        try (var unpacked = new TemporaryDirectory(scratch.newFile());
+                var transfer = progress.transfer()) {
+            var snapshot = ForeignSnapshot.open(file, unpacked, transfer);
+            // The name becomes the origin of the new cluster, so an interrupted restore resumes
+            // only with the same content.
+            var name = "file-" + snapshot.report().sha256().substring(0, NAME_DIGITS);
+            var draft = snapshot.draft(name, new AgeRecipients(List.of()), BuildVersion.read());
+            if (!snapshot.report().trailerPresent()) {
+                transfer.note("warning: " + NO_CHECKSUM);
+            }
+            var complete = snapshot.withTrailer(unpacked);
+            var store =
+                    Stores.openOrCreate(
+                            new StoreAddress.Directory(
+                                    directory.resolve("store", snapshot.report().fileBytes())),
+                            StoreSettings.DEFAULT);
+            var repository = BackupRepository.open(store, name);
+            var signer = SigningKey.create();
+            repository.publish(
+                    complete, draft, signer, new Context(() -> {}, app.clock(), transfer));
+            // Restore rates are recorded per address, so all files share one.
+            var address = new StoreAddress.Directory(scratch.directory());
+            return new Staged(
+                    new BackupScope(
+                            address,
+                            store,
+                            repository,
+                            Optional.empty(),
+                            Optional.of(signer.verifyingKey()),
+                            stateDirectory,
+                            AgeIdentities.NONE),
+                    directory);
+        } catch (Throwable failed) {
+            directory.close();
+            throw failed;
+        }
+    }
+}

@@ -1,0 +1,436 @@
+package dev.quorate.tests.snapshots;
+
+import static dev.quorate.tests.snapshots.SnapshotFiles.KEYS;
+import static dev.quorate.tests.snapshots.SnapshotFiles.REVISION;
+import static dev.quorate.tests.snapshots.SnapshotFiles.TEXT;
+import static dev.quorate.tests.snapshots.SnapshotFiles.VALUE;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
+import dev.quorate.tests.fixture.InProcessCli;
+import dev.quorate.tests.fixture.MemberProcess;
+import dev.quorate.tests.fixture.Quorate;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import tools.jackson.databind.JsonNode;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+
+/// Verifies, restores and imports snapshot files that etcd's own tools wrote.
+class SnapshotFileIT {
+    private static final String OLD = "3.4.23";
+    private static final String NEW = "3.6.16";
+    private static final String NO_CHECKSUM = "only the structure was checked";
+
+    @TempDir private static Path fixtures;
+    private static SnapshotFiles old;
+    private static SnapshotFiles current;
+
+    @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
+    @TempDir private Path directory;
+
+    @BeforeAll
+    static void takeSnapshots() throws Exception {
+        old = SnapshotFiles.of(OLD, fixtures.resolve(OLD));
+        current = SnapshotFiles.of(NEW, fixtures.resolve(NEW));
+    }
+
+    private static SnapshotFiles files(String version) {
+        return version.equals(OLD) ? old : current;
+    }
+
+    /// Runs a `snapshot` command, and checks that it leaves no state directory and no temporary
+    /// file.
+    private CommandRun snapshot(String... arguments) throws IOException {
+        var home = directory.resolve("home");
+        var temporary = Files.createDirectories(directory.resolve("tmp"));
+        var all = new String[arguments.length + 1];
+        all[0] = "snapshot";
+        System.arraycopy(arguments, 0, all, 1, arguments.length);
+        var run =
+                new InProcessCli(
+                                home,
+                                InstantSource.system(),
+                                Map.of("TMPDIR", temporary.toString()))
+                        .run(all);
+        assertThat(home).doesNotExist();
+        assertThat(temporary).isEmptyDirectory();
+        return run;
+    }
+
+    /// The name has no extension, so only the content can tell the format.
+    private String write(byte[] content) throws IOException {
+        return Files.write(directory.resolve("file"), content).toString();
+    }
+
+    private String packed(String form, Path snapshot) throws IOException {
+        return write(SnapshotFiles.pack(form, Files.readAllBytes(snapshot)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"plain", "gzip", "zstd", "k3s", "rke1", "k0s"})
+    void verifiesEachFormat(String form) throws Exception {
+        for (var version : List.of(OLD, NEW)) {
+            for (var file : List.of(files(version).saved(), files(version).copied())) {
+                var result = snapshot("verify", packed(form, file), "-o", "json").expect(0).json();
+
+                assertThat(result.path("revision").asLong()).isEqualTo(REVISION);
+                assertThat(result.path("keys").asLong()).isEqualTo(KEYS);
+                assertThat(result.path("bytes").asLong()).isEqualTo(Files.size(file));
+                assertThat(result.path("etcdVersion").asString())
+                        .isEqualTo(version.substring(0, 3));
+                assertThat(result.path("checksumVerified").asBoolean())
+                        .isEqualTo(file.equals(files(version).saved()));
+            }
+        }
+    }
+
+    @Test
+    void saysWhenOnlyTheStructureWasChecked() throws Exception {
+        assertThat(snapshot("verify", current.copied().toString()).expect(0).out())
+                .contains(NO_CHECKSUM);
+        assertThat(snapshot("verify", current.saved().toString()).expect(0).out())
+                .contains("checksum and structure")
+                .doesNotContain(NO_CHECKSUM);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {OLD, NEW})
+    void showsContentsAndUsersButNoValues(String version) throws Exception {
+        var shown = snapshot("show", packed("k0s", files(version).withAuth())).expect(0).out();
+
+        assertThat(shown)
+                .contains(
+                        "(gzip, tar, entry etcd-snapshot.db)",
+                        "Auth       enabled",
+                        "1 user",
+                        "/app/")
+                .doesNotContain(VALUE);
+    }
+
+    @Test
+    void reportsWhereASnapshotIsDamaged() throws Exception {
+        var intact = Files.readAllBytes(current.saved());
+        var changed =
+                new String(intact, ISO_8859_1)
+                        .replace(VALUE, VALUE.replace('v', 'w'))
+                        .getBytes(ISO_8859_1);
+        var firstPageLost = intact.clone();
+        Arrays.fill(firstPageLost, 0, 512, (byte) 0);
+        int trailer = intact.length - 32;
+
+        snapshot("verify", write(changed))
+                .expectRefusal(13, "damaged at byte %d: checksum mismatch".formatted(trailer));
+        snapshot("show", write(SnapshotFiles.pack("k3s", changed)))
+                .expectRefusal(13, "at byte %d of the unpacked snapshot".formatted(trailer));
+        snapshot("verify", write(SnapshotFiles.pack("k0s", firstPageLost)))
+                .expectRefusal(13, "at byte 0 of the unpacked snapshot: meta page 0");
+        snapshot("verify", write(Arrays.copyOf(intact, 10_000)))
+                .expectRefusal(13, "damaged at byte 10000");
+    }
+
+    @Test
+    void findsDamagedPagesWithoutAChecksum() throws Exception {
+        var bytes = Files.readAllBytes(current.copied());
+        Arrays.fill(bytes, 2 * 4096, bytes.length, (byte) 0);
+
+        var refused =
+                snapshot("verify", write(bytes), "-o", "json").expectRefusal(13, "damaged at byte");
+
+        assertThat(refused.json().findValue("offset").asLong())
+                .isBetween(2L * 4096, (long) bytes.length);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"gzip", "zstd", "k3s", "k0s"})
+    void reportsTruncatedPackaging(String form) throws Exception {
+        var whole = SnapshotFiles.pack(form, Files.readAllBytes(current.saved()));
+
+        snapshot("verify", write(Arrays.copyOf(whole, whole.length / 2)))
+                .expectRefusal(
+                        13,
+                        "damaged at or before byte %d: cannot unpack".formatted(whole.length / 2));
+    }
+
+    @Test
+    void checksTheCompressionChecksumAfterTheLastEntry() throws Exception {
+        var bytes = SnapshotFiles.pack("k0s", Files.readAllBytes(current.copied()));
+        bytes[bytes.length - 8] ^= 1;
+
+        snapshot("verify", write(bytes)).expectRefusal(13, "Corrupt GZIP trailer");
+    }
+
+    @Test
+    void rejectsFilesThatAreNotSnapshots() throws Exception {
+        var otherProgram =
+                new String(Files.readAllBytes(current.copied()), ISO_8859_1)
+                        .replace("key", "kex")
+                        .replace("meta", "metb")
+                        .getBytes(ISO_8859_1);
+
+        for (var content :
+                List.of(
+                        new byte[0],
+                        TEXT,
+                        otherProgram,
+                        SnapshotFiles.gzip(TEXT),
+                        SnapshotFiles.pack("k3s", TEXT),
+                        SnapshotFiles.pack("k0s", TEXT))) {
+            snapshot("verify", write(content)).expectRefusal(2, "is not an etcd snapshot");
+        }
+        snapshot("verify", directory.toString()).expectRefusal(2, "is a directory");
+        snapshot("verify", directory.resolve("missing").toString())
+                .expectRefusal(5, "does not exist");
+    }
+
+    @Test
+    void refusesToChooseAmongSeveralSnapshots() throws Exception {
+        var bytes = Files.readAllBytes(current.saved());
+
+        snapshot(
+                        "verify",
+                        write(
+                                SnapshotFiles.zip(
+                                        List.of(Map.entry("a", bytes), Map.entry("b", bytes)))))
+                .expectRefusal(2, "several databases (a and b)");
+    }
+
+    @Test
+    void neverUsesEntryNamesAsPaths() throws Exception {
+        var escaped = directory.resolve("escaped");
+
+        for (var name : List.of("../../escaped", escaped.toString())) {
+            snapshot(
+                            "verify",
+                            write(
+                                    SnapshotFiles.zip(
+                                            List.of(
+                                                    Map.entry(
+                                                            name,
+                                                            Files.readAllBytes(current.saved()))))))
+                    .expect(0);
+        }
+
+        assertThat(escaped).doesNotExist();
+    }
+
+    @ParameterizedTest
+    @CsvSource({OLD + ",plain", NEW + ",zstd"})
+    void turnsADatabaseCopyIntoAFileThatEtcdRestores(String version, String form) throws Exception {
+        var file = packed(form, files(version).copied());
+        var before = Files.readAllBytes(Path.of(file));
+        var restored = directory.resolve("restored.db");
+
+        var run =
+                quorate.succeed(
+                        "restore", "run", "--from-file", file, "--to-file", restored.toString());
+
+        assertThat(run.err()).contains(NO_CHECKSUM, "etcd " + version.substring(0, 3));
+        assertThat(Path.of(file)).hasBinaryContent(before);
+        assertThat(quorate.home().resolve("scratch")).isEmptyDirectory();
+        try (var member =
+                PlainMember.restore(
+                        EtcdTestBinaries.of(version), directory.resolve("member"), restored)) {
+            assertThat(member.keyValues(0))
+                    .hasSize(KEYS)
+                    .allMatch(pair -> pair.getValue().toStringUtf8().equals(VALUE));
+            assertThat(member.put("next")).isGreaterThan(1_000_000_000L + REVISION);
+        }
+    }
+
+    @Test
+    void restoresNothingFromADamagedFile() throws Exception {
+        var file =
+                write(
+                        SnapshotFiles.gzip(
+                                Arrays.copyOf(Files.readAllBytes(current.saved()), 10_000)));
+
+        quorate.run("restore", "run", "--from-file", file, "--as", "copy", "--local", "1", "--yes")
+                .expectRefusal(13, "damaged");
+        quorate.run("restore", "run", "--from-file", file, "-c", "prod", "--to-file", "out.db")
+                .expectRefusal(2, "cannot be used with -c");
+
+        assertThat(quorate.home().resolve("clusters")).doesNotExist();
+        assertThat(quorate.home().resolve("scratch")).isEmptyDirectory();
+    }
+
+    @Test
+    void restoresAFileIntoANewCluster() throws Exception {
+        quorate.succeed(
+                "restore",
+                "run",
+                "--from-file",
+                packed("k3s", current.saved()),
+                "--as",
+                "copy",
+                "--local",
+                "1",
+                "--yes");
+
+        var cluster = quorate.cluster("copy", NEW);
+        assertThat(cluster.etcdctl(cluster.endpoints().getFirst(), "get", "/app/1"))
+                .contains(VALUE);
+        quorate.succeed("backup", "now", "-c", "copy");
+        quorate.succeed("backup", "verify", "--all", "-c", "copy");
+    }
+
+    @Tag("full")
+    @ParameterizedTest
+    @ValueSource(strings = {OLD, NEW})
+    void resumesARestoreAfterQuorateIsGivenAccess(String version) throws Exception {
+        var file = packed("gzip", files(version).withAuth());
+        String[] restore = {
+            "restore",
+            "run",
+            "--from-file",
+            file,
+            "--as",
+            "copy",
+            "--local",
+            "1",
+            "--etcd-version",
+            version,
+            "--yes"
+        };
+        var root = "root:" + SnapshotFiles.PASSWORD;
+
+        quorate.run(restore).expectRefusal(6, "user add quorate --no-password");
+        packed("gzip", files(version).saved());
+        quorate.run(restore).expectRefusal(6, "unfinished restore");
+
+        var cluster = quorate.cluster("copy", version);
+        var endpoint = cluster.endpoints().getFirst();
+        cluster.etcdctl(endpoint, "--user", root, "user", "add", "quorate", "--no-password");
+        cluster.etcdctl(endpoint, "--user", root, "user", "grant-role", "quorate", "root");
+        packed("gzip", files(version).withAuth());
+        quorate.succeed(restore);
+
+        assertThat(cluster.etcdctl(endpoint, "--user", root, "get", "/app/1")).contains(VALUE);
+    }
+
+    @Test
+    void importedBackupIsHeldAndUsedOnlyByName() throws Exception {
+        var cluster = quorate.create("prod", 1, NEW);
+        var own = quorate.succeed("backup", "now", "-c", "prod", "-o", "json").json();
+        cluster.memberProcesses().forEach(MemberProcess::kill);
+        var file = packed("k0s", current.copied());
+        // The file is newer than the cluster's backup, and has a higher revision.
+        Files.setLastModifiedTime(Path.of(file), FileTime.from(Instant.now()));
+
+        var run = quorate.succeed("backup", "import", file, "-c", "prod", "-o", "json");
+
+        var id = run.json().path("id").asString();
+        var ownId = own.path("id").asString();
+        assertThat(run.err()).contains(NO_CHECKSUM);
+        assertThat(id).isGreaterThan(ownId);
+        assertThat(run.json().path("lineage")).isNotEqualTo(own.path("lineage"));
+        assertThat(backups())
+                .filteredOn(backup -> backup.path("held").asBoolean())
+                .extracting(backup -> backup.path("id").asString())
+                .containsExactly(id);
+        var latest = plan("--latest").expect(0).json();
+        assertThat(latest.path("base").path("id").asString()).isEqualTo(ownId);
+        assertThat(latest.path("lost").path("laterLineages")).isEmpty();
+        plan("--to-revision", Long.toString(REVISION)).expect(8);
+        assertThat(plan("--to-time", "now").out()).doesNotContain(id);
+        assertThat(
+                        plan("--to-snapshot", id)
+                                .expect(0)
+                                .json()
+                                .path("contents")
+                                .path("keys")
+                                .asLong())
+                .isEqualTo(KEYS);
+        assertThat(cluster.status().path("protection").path("lastSnapshotId").asString())
+                .isEqualTo(ownId);
+        assertThat(quorate.succeed("backup", "verify", "-c", "prod").out())
+                .contains(ownId)
+                .doesNotContain(id);
+        quorate.succeed("backup", "verify", "--all", "-c", "prod");
+
+        quorate.succeed("backup", "prune", "-c", "prod", "--yes");
+        assertThat(backups()).hasSize(2);
+        quorate.succeed("backup", "release", id, "-c", "prod");
+        quorate.succeed("backup", "prune", "-c", "prod", "--yes");
+        assertThat(backups())
+                .extracting(backup -> backup.path("id").asString())
+                .containsExactly(ownId);
+    }
+
+    @Test
+    void importCanBeRepeatedAndCompletesAnInterruptedOne() throws Exception {
+        quorate.create("prod", 1, NEW).memberProcesses().forEach(MemberProcess::kill);
+        String[] command = {
+            "backup", "import", packed("plain", old.saved()), "-c", "prod", "-o", "json"
+        };
+        var first = quorate.succeed(command).json();
+        var folder = Path.of(first.path("location").asString().substring("file://".length()));
+
+        Files.delete(folder.resolve("hold.json"));
+        assertThat(quorate.succeed(command).json().path("created").asBoolean()).isFalse();
+        assertThat(folder.resolve("hold.json")).exists();
+
+        for (var lost : List.of("manifest.json", "data.zst")) {
+            Files.delete(folder.resolve(lost));
+            assertThat(quorate.succeed(command).json().path("created").asBoolean()).isTrue();
+        }
+
+        var time = Files.getLastModifiedTime(Path.of(command[2]));
+        Files.setLastModifiedTime(Path.of(packed("plain", current.saved())), time);
+        quorate.run(command).expectRefusal(6, "same time and revision");
+
+        assertThat(backups()).hasSize(1);
+        quorate.succeed("backup", "verify", "--all", "-c", "prod");
+        plan("--latest").expectRefusal(8, "--to-snapshot " + first.path("id").asString());
+        assertThat(cluster().path("protection").hasNonNull("lastSnapshotId")).isFalse();
+    }
+
+    private JsonNode cluster() {
+        return quorate.cluster("prod", NEW).status();
+    }
+
+    private List<JsonNode> backups() {
+        return quorate.succeed("backup", "list", "-c", "prod", "-o", "json")
+                .json()
+                .path("items")
+                .valueStream()
+                .toList();
+    }
+
+    private CommandRun plan(String... target) {
+        var arguments =
+                new ArrayList<>(
+                        List.of(
+                                "restore",
+                                "plan",
+                                "-c",
+                                "prod",
+                                "--to-file",
+                                directory.resolve("out.db").toString(),
+                                "-o",
+                                "json"));
+        arguments.addAll(List.of(target));
+        return quorate.run(arguments.toArray(String[]::new));
+    }
+}
