@@ -36,6 +36,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /// Verifies, restores and imports snapshot files that etcd's own tools wrote.
 class SnapshotFileIT {
@@ -404,6 +405,70 @@ class SnapshotFileIT {
         quorate.succeed("backup", "verify", "--all", "-c", "prod");
         plan("--latest").expectRefusal(8, "--to-snapshot " + first.path("id").asString());
         assertThat(cluster().path("protection").hasNonNull("lastSnapshotId")).isFalse();
+    }
+
+    @Tag("full")
+    @Test
+    void importIsEncryptedLikeTheClustersOwnBackups() throws Exception {
+        var identity = directory.resolve("identity");
+        assertThat(new ProcessBuilder("age-keygen", "-o", identity.toString()).start().waitFor())
+                .isZero();
+        var recipient =
+                Pattern.compile("age1\\w+")
+                        .matcher(Files.readString(identity))
+                        .results()
+                        .findFirst()
+                        .orElseThrow()
+                        .group();
+        var spec = quorate.create("prod", 1, NEW).directory().resolve("cluster.yaml");
+        Files.writeString(
+                spec,
+                Files.readString(spec)
+                        .replace(
+                                "  backup:\n",
+                                "  backup:\n    encryption: {recipients: [%s]}\n"
+                                        .formatted(recipient)));
+        var id =
+                quorate.succeed(
+                                "backup",
+                                "import",
+                                current.saved().toString(),
+                                "-c",
+                                "prod",
+                                "-o",
+                                "json")
+                        .json()
+                        .path("id")
+                        .asString();
+        var exported = directory.resolve("exported.db");
+        quorate.run(
+                        "restore",
+                        "run",
+                        "-c",
+                        "prod",
+                        "--to-snapshot",
+                        id,
+                        "--to-file",
+                        exported.toString())
+                .expect(12);
+        quorate.succeed(
+                "restore",
+                "run",
+                "-c",
+                "prod",
+                "--to-snapshot",
+                id,
+                "--to-file",
+                exported.toString(),
+                "--identity",
+                identity.toString());
+        assertThat(
+                        snapshot("verify", exported.toString(), "-o", "json")
+                                .expect(0)
+                                .json()
+                                .path("keys")
+                                .asLong())
+                .isEqualTo(KEYS);
     }
 
     private JsonNode cluster() {

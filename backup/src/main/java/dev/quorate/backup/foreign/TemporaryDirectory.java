@@ -46,8 +46,8 @@ public final class TemporaryDirectory implements AutoCloseable {
             throw new OperatorException(
                     Failure.REFUSED,
                     ErrorCode.SCRATCH_SPACE,
-                    "not enough space in %s for a copy of the snapshot: %s free, at least %s required"
-                            .formatted(parent, Text.size(free), Text.size(bytes + RESERVE_BYTES)),
+                    "not enough space in %s: a copy of the snapshot would leave less than %s free"
+                            .formatted(parent, Text.size(RESERVE_BYTES)),
                     "Nothing was changed.",
                     "free up space in " + parent);
         }
