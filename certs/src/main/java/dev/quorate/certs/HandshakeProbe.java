@@ -2,6 +2,7 @@ package dev.quorate.certs;
 
 import java.io.IOException;
 import java.net.Socket;
+import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
@@ -31,6 +32,12 @@ public final class HandshakeProbe {
     /// Returns a probe that presents the given certificate and trusts its CAs.
     public static HandshakeProbe as(TlsCredentials identity) {
         return new HandshakeProbe(Tls.keyManagers(identity), identity.trusted());
+    }
+
+    /// Returns a probe that presents the certificate in these PEM files.
+    public static HandshakeProbe as(Path certificate, Path key, List<X509Certificate> trusted)
+            throws IOException {
+        return new HandshakeProbe(List.of(Tls.keyManager(certificate, key)), List.copyOf(trusted));
     }
 
     /// Connects, performs the handshake and disconnects.

@@ -90,18 +90,27 @@ public record KeyPairDirectory(Path directory) {
     }
 
     static void checkMatch(Path directory, List<X509Certificate> chain, PrivateKey key) {
+        checkMatch(
+                directory.resolve(DurableWrite.CERTIFICATE),
+                directory.resolve(DurableWrite.KEY),
+                chain,
+                key);
+    }
+
+    static void checkMatch(
+            Path certificateFile, Path keyFile, List<X509Certificate> chain, PrivateKey key) {
         if (PrivateKeys.match(key, chain.getFirst().getPublicKey())) {
             return;
         }
         if (chain.stream().anyMatch(link -> PrivateKeys.match(key, link.getPublicKey()))) {
             throw FileProblem.CERT_CHAIN_ORDER.at(
-                    directory.resolve(DurableWrite.CERTIFICATE),
+                    certificateFile,
                     "lists its certificates in the wrong order: the key does not match the first"
                             + " one",
                     "put the leaf certificate first, followed by its issuer");
         }
         throw FileProblem.KEY_MISMATCH.at(
-                directory.resolve(DurableWrite.KEY),
+                keyFile,
                 "does not match its certificate (%s, serial %s)"
                         .formatted(
                                 chain.getFirst().getSubjectX500Principal(),

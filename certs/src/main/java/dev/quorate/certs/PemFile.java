@@ -35,6 +35,15 @@ final class PemFile {
                     "contains a private key, but certificate files are public",
                     "move the PRIVATE KEY block to a separate file with mode 0600");
         }
+        return certificates(file, blocks);
+    }
+
+    /// Like [#certificates], but accepts a file that also contains a key, as etcd does.
+    static List<X509Certificate> anyCertificates(Path file) throws IOException {
+        return certificates(file, blocks(file));
+    }
+
+    private static List<X509Certificate> certificates(Path file, List<Pem.Block> blocks) {
         var certificates =
                 blocks.stream()
                         .filter(block -> block.label().equals(Pem.CERTIFICATE))
@@ -58,6 +67,15 @@ final class PemFile {
                     "chmod 600 %s  # also replace the key if other users can log in to this machine"
                             .formatted(file));
         }
+        return privateKey(file, blocks);
+    }
+
+    /// Like [#privateKey], but accepts any mode, which is the choice of the file's owner.
+    static PrivateKey anyPrivateKey(Path file) throws IOException {
+        return privateKey(file, blocks(file));
+    }
+
+    private static PrivateKey privateKey(Path file, List<Pem.Block> blocks) {
         var keys = blocks.stream().filter(b -> b.label().endsWith(Pem.PRIVATE_KEY)).toList();
         if (keys.isEmpty()) {
             throw noBlock(file, Pem.PRIVATE_KEY);
@@ -75,23 +93,16 @@ final class PemFile {
         if (block.label().startsWith("ENCRYPTED") || block.hasHeaders()) {
             throw FileProblem.KEY_ENCRYPTED.at(
                     file,
-                    "is encrypted, and etcd cannot prompt for a password",
+                    "is encrypted, and keys with a passphrase are not supported",
                     "openssl pkcs8 -topk8 -nocrypt -in %s -out key.pem  # decrypts the key"
                             .formatted(file));
         }
-        if (!block.label().equals(Pem.PRIVATE_KEY)) {
-            throw FileProblem.KEY_FORMAT.at(
-                    file,
-                    "contains a key of type '%s', not PKCS#8".formatted(block.label()),
-                    "openssl pkcs8 -topk8 -nocrypt -in %s -out key.pem  # converts the key"
-                            .formatted(file));
-        }
-        return PrivateKeys.decode(decode(file, block))
+        return PrivateKeys.decode(block.label(), decode(file, block))
                 .orElseThrow(() ->
                         FileProblem.KEY_FORMAT.at(
                                 file,
-                                "contains a corrupt key, or a key that is not ECDSA, RSA or"
-                                        + " Ed25519",
+                                "contains a corrupt '%s' block, or a key that is not ECDSA, RSA or Ed25519"
+                                        .formatted(block.label()),
                                 RESTORE_REMEDY));
     }
 

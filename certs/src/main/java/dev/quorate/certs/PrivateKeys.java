@@ -1,5 +1,15 @@
 package dev.quorate.certs;
 
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.DERNull;
+import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.pkcs.RSAPrivateKey;
+import org.bouncycastle.asn1.sec.ECPrivateKey;
+import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
+import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
+
+import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyPair;
@@ -14,7 +24,7 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.List;
 import java.util.Optional;
 
-/// Handles the private key types that etcd reads: ECDSA, RSA and Ed25519 in PKCS#8.
+/// Handles the private key types that etcd reads: ECDSA, RSA and Ed25519.
 final class PrivateKeys {
     private static final List<String> ALGORITHMS = List.of("EC", "EdDSA", "RSA");
     private static final int CHALLENGE_BYTES = 32;
@@ -32,14 +42,43 @@ final class PrivateKeys {
         }
     }
 
+    /// Decodes the content of a PEM block with a PKCS#1, SEC1 or PKCS#8 key, or returns empty.
+    static Optional<PrivateKey> decode(String label, byte[] der) {
+        try {
+            return switch (label) {
+                case "RSA PRIVATE KEY" ->
+                        decode(
+                                new AlgorithmIdentifier(
+                                        PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE),
+                                RSAPrivateKey.getInstance(der));
+                case "EC PRIVATE KEY" -> {
+                    var key = ECPrivateKey.getInstance(der);
+                    yield decode(
+                            new AlgorithmIdentifier(
+                                    X9ObjectIdentifiers.id_ecPublicKey, key.getParametersObject()),
+                            key);
+                }
+                default -> decode(der);
+            };
+        } catch (IOException | RuntimeException e) {
+            // Bouncy Castle reports malformed input with several unchecked exceptions.
+            return Optional.empty();
+        }
+    }
+
+    private static Optional<PrivateKey> decode(AlgorithmIdentifier algorithm, ASN1Encodable key)
+            throws IOException {
+        return decode(new PrivateKeyInfo(algorithm, key).getEncoded());
+    }
+
     /// Decodes a PKCS#8 key, or returns empty if it is not a key of a supported algorithm.
     static Optional<PrivateKey> decode(byte[] pkcs8) {
         return ALGORITHMS.stream()
-                .flatMap(algorithm -> decode(algorithm, pkcs8).stream())
+                .flatMap(algorithm -> decodeAs(algorithm, pkcs8).stream())
                 .findFirst();
     }
 
-    private static Optional<PrivateKey> decode(String algorithm, byte[] pkcs8) {
+    private static Optional<PrivateKey> decodeAs(String algorithm, byte[] pkcs8) {
         try {
             var factory = KeyFactory.getInstance(algorithm);
             return Optional.of(factory.generatePrivate(new PKCS8EncodedKeySpec(pkcs8)));

@@ -2,13 +2,21 @@ package dev.quorate.certs;
 
 import dev.quorate.OperatorException;
 
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x500.style.BCStyle;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -16,7 +24,8 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/// Configures the JDK's TLS from PEM files and certificates instead of key store files.
+/// Configures the JDK's TLS from PEM files and certificates instead of key store files, and reads
+/// the names in certificates.
 public final class Tls {
     private Tls() {}
 
@@ -57,14 +66,66 @@ public final class Tls {
     ///
     /// @throws OperatorException if a file is unusable
     public static KeyManager keyManager(Path certificate, Path key) throws IOException {
-        return new FixedKeyManager(PemFile.certificates(certificate), PemFile.privateKey(key));
+        return new FixedKeyManager(certificates(certificate), PemFile.anyPrivateKey(key));
+    }
+
+    /// Checks that a key belongs to the first certificate in a file.
+    ///
+    /// @throws OperatorException if it does not, or if a file is unusable
+    public static void checkMatch(Path certificate, Path key) throws IOException {
+        KeyPairDirectory.checkMatch(
+                certificate, key, certificates(certificate), PemFile.anyPrivateKey(key));
+    }
+
+    /// Returns the certificates in a PEM file; there is at least one.
+    ///
+    /// @throws OperatorException if the file is unusable
+    public static List<X509Certificate> certificates(Path file) throws IOException {
+        return PemFile.anyCertificates(file);
+    }
+
+    /// Returns the CAs that this machine trusts.
+    public static List<X509Certificate> machineCas() {
+        return List.of(trustManagerOf(null).getAcceptedIssuers());
     }
 
     /// Returns a trust manager for the CA certificates in a PEM file.
     ///
     /// @throws OperatorException if the file is unusable
     public static TrustManager trustManager(Path caFile) throws IOException {
-        return trustManager(PemFile.certificates(caFile));
+        return trustManager(certificates(caFile));
+    }
+
+    /// Returns the subject's common name. Like Go, it uses the last of several.
+    public static Optional<String> commonName(X509Certificate certificate) {
+        var subject = X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
+        return Arrays.stream(subject.getRDNs(BCStyle.CN))
+                .map(name -> name.getFirst().getValue().toString())
+                .reduce((_, later) -> later);
+    }
+
+    /// Returns the DNS names and IP addresses among the subject alternative names.
+    public static List<String> hosts(X509Certificate certificate) {
+        try {
+            return Optional.ofNullable(certificate.getSubjectAlternativeNames())
+                    .orElse(List.of())
+                    .stream()
+                    .filter(name ->
+                            name.getFirst().equals(GeneralName.dNSName)
+                                    || name.getFirst().equals(GeneralName.iPAddress))
+                    .map(name -> name.get(1).toString())
+                    .toList();
+        } catch (CertificateParsingException e) {
+            return List.of();
+        }
+    }
+
+    /// Returns whether a server certificate is valid for a DNS name or an IP address.
+    public static boolean covers(X509Certificate certificate, String host) {
+        var wanted = host.contains(":") ? InetAddress.ofLiteral(host).getHostAddress() : host;
+        var wildcard = host.replaceFirst("^[^.]+", "*");
+        return hosts(certificate).stream()
+                .anyMatch(name -> name.equalsIgnoreCase(wanted) || name.equalsIgnoreCase(wildcard));
     }
 
     static List<KeyManager> keyManagers(TlsCredentials identity) {
@@ -75,8 +136,18 @@ public final class Tls {
         try {
             var store = emptyStore();
             for (var certificate : trusted) {
-                store.setCertificateEntry(SerialNumbers.of(certificate), certificate);
+                // Serial numbers are not unique: older kubeadm gives every CA the number 0.
+                store.setCertificateEntry("ca" + store.size(), certificate);
             }
+            return trustManagerOf(store);
+        } catch (GeneralSecurityException | IOException e) {
+            throw new IllegalStateException("cannot use these CA certificates", e);
+        }
+    }
+
+    /// @param store null for the default CAs
+    private static X509ExtendedTrustManager trustManagerOf(@Nullable KeyStore store) {
+        try {
             var factory =
                     TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
             factory.init(store);
@@ -85,7 +156,7 @@ public final class Tls {
                     .map(X509ExtendedTrustManager.class::cast)
                     .findFirst()
                     .orElseThrow(() -> new IllegalStateException("this JDK does not support PKIX"));
-        } catch (GeneralSecurityException | IOException e) {
+        } catch (GeneralSecurityException e) {
             throw new IllegalStateException("cannot use these CA certificates", e);
         }
     }

@@ -3,7 +3,6 @@ package dev.quorate.manager.etcd.grpc;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 
-import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.EventLoop;
@@ -28,31 +27,31 @@ final class ChannelPool implements AutoCloseable {
 
     private final EventLoop eventLoop = SharedEventLoop.join();
     private final Executor virtualThreads = Thread::startVirtualThread;
-    private final Map<Endpoint, ManagedChannel> channels = new HashMap<>();
+    private final Map<Endpoint, Connection> channels = new HashMap<>();
     private boolean closed;
 
     ChannelPool(ClientCredentials credentials) {
         this.credentials = credentials;
     }
 
-    /// Returns the connection to an endpoint, opening it on first use. A failed connection is
+    /// Returns the connection to an endpoint, opening it on first use. A lost connection is
     /// replaced, because gRPC would keep returning the old error while it reconnects, and the
     /// certificate may have been renewed.
     ///
     /// @throws EtcdException of kind `UNTRUSTED` if the TLS files cannot be used
-    synchronized ManagedChannel to(Endpoint endpoint) throws EtcdException {
+    synchronized Connection to(Endpoint endpoint) throws EtcdException {
         if (closed) {
             throw new IllegalStateException("the connections to etcd are closed");
         }
         var known = channels.get(endpoint);
         if (known != null) {
-            if (known.getState(false) != ConnectivityState.TRANSIENT_FAILURE) {
+            if (!known.isLost()) {
                 return known;
             }
             channels.remove(endpoint);
-            known.shutdownNow();
+            known.close();
         }
-        var opened = open(endpoint);
+        var opened = new Connection(open(endpoint), new PasswordLogin(credentials.login()));
         channels.put(endpoint, opened);
         return opened;
     }
@@ -87,7 +86,7 @@ final class ChannelPool implements AutoCloseable {
     private synchronized boolean closeChannels() {
         var first = !closed;
         closed = true;
-        channels.values().forEach(ManagedChannel::shutdownNow);
+        channels.values().forEach(Connection::close);
         channels.clear();
         return first;
     }

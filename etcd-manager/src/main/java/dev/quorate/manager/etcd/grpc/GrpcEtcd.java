@@ -21,12 +21,8 @@ import dev.quorate.manager.etcd.proto.RangeRequest;
 import dev.quorate.manager.spec.value.MemberId;
 
 import io.grpc.CallOptions;
-import io.grpc.Channel;
 import io.grpc.Deadline;
-import io.grpc.MethodDescriptor;
-import io.grpc.Status;
 import io.grpc.StatusException;
-import io.grpc.stub.ClientCalls;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -34,7 +30,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /// Implements [Etcd] over gRPC, with one connection per endpoint. Calls do not wait for a member to
-/// become ready and are never retried.
+/// become ready, and are repeated only after a login.
 public final class GrpcEtcd implements Etcd {
     private final ChannelPool channels;
 
@@ -55,14 +51,14 @@ public final class GrpcEtcd implements Etcd {
     public MemberList members(Endpoint endpoint, boolean barrier, Duration deadline)
             throws EtcdException, InterruptedException {
         var options = within(deadline);
-        var channel = channels.to(endpoint);
+        var connection = channels.to(endpoint);
         try {
             if (barrier) {
-                readThroughQuorum(channel, options);
+                readThroughQuorum(connection, options);
             }
             var request = MemberListRequest.newBuilder().setLinearizable(barrier).build();
             return ResponseMapper.members(
-                    call(channel, ClusterGrpc.getMemberListMethod(), request, options), barrier);
+                    connection.call(ClusterGrpc.getMemberListMethod(), request, options), barrier);
         } catch (StatusException e) {
             throw GrpcFailures.of(endpoint, "member list", deadline, e);
         }
@@ -70,10 +66,10 @@ public final class GrpcEtcd implements Etcd {
 
     /// Ignores "permission denied", because etcd checks permissions after the read has passed the
     /// quorum.
-    private static void readThroughQuorum(Channel channel, CallOptions options)
+    private static void readThroughQuorum(Connection connection, CallOptions options)
             throws StatusException, InterruptedException {
         try {
-            call(channel, KVGrpc.getRangeMethod(), read(false), options);
+            connection.call(KVGrpc.getRangeMethod(), read(false), options);
         } catch (StatusException e) {
             if (!GrpcFailures.isDeniedByServer(e.getStatus())) {
                 throw e;
@@ -104,7 +100,8 @@ public final class GrpcEtcd implements Etcd {
         };
     }
 
-    private static MemberId execute(Channel channel, MembershipChange change, CallOptions options)
+    private static MemberId execute(
+            Connection connection, MembershipChange change, CallOptions options)
             throws StatusException, InterruptedException {
         return switch (change) {
             case MembershipChange.AddLearner(var peerUrl) -> {
@@ -113,22 +110,22 @@ public final class GrpcEtcd implements Etcd {
                                 .addPeerURLs(peerUrl)
                                 .setIsLearner(true)
                                 .build();
-                var added = call(channel, ClusterGrpc.getMemberAddMethod(), request, options);
+                var added = connection.call(ClusterGrpc.getMemberAddMethod(), request, options);
                 yield new MemberId(added.getMember().getID());
             }
             case MembershipChange.Remove(var member) -> {
                 var request = MemberRemoveRequest.newBuilder().setID(member.value()).build();
-                call(channel, ClusterGrpc.getMemberRemoveMethod(), request, options);
+                connection.call(ClusterGrpc.getMemberRemoveMethod(), request, options);
                 yield member;
             }
             case MembershipChange.Promote(var learner) -> {
                 var request = MemberPromoteRequest.newBuilder().setID(learner.value()).build();
-                call(channel, ClusterGrpc.getMemberPromoteMethod(), request, options);
+                connection.call(ClusterGrpc.getMemberPromoteMethod(), request, options);
                 yield learner;
             }
             case MembershipChange.MoveLeader(var target) -> {
                 var request = MoveLeaderRequest.newBuilder().setTargetID(target.value()).build();
-                call(channel, MaintenanceGrpc.getMoveLeaderMethod(), request, options);
+                connection.call(MaintenanceGrpc.getMoveLeaderMethod(), request, options);
                 yield target;
             }
         };
@@ -143,11 +140,8 @@ public final class GrpcEtcd implements Etcd {
         var request = HashKVRequest.newBuilder().setRevision(revision).build();
         try {
             var response =
-                    call(
-                            channels.to(endpoint),
-                            MaintenanceGrpc.getHashKVMethod(),
-                            request,
-                            within(deadline));
+                    channels.to(endpoint)
+                            .call(MaintenanceGrpc.getHashKVMethod(), request, within(deadline));
             return ResponseMapper.hash(response, revision);
         } catch (StatusException e) {
             throw GrpcFailures.of(endpoint, "HashKV at revision " + revision, deadline, e);
@@ -158,6 +152,19 @@ public final class GrpcEtcd implements Etcd {
     public long snapshot(Endpoint endpoint, OutputStream sink, Duration idleDeadline)
             throws EtcdException, IOException, InterruptedException {
         return new SnapshotStream(endpoint, idleDeadline).copy(channels.to(endpoint), sink);
+    }
+
+    /// Checks the password now. Other calls log in only when etcd denies them. Does nothing without
+    /// a user, or if authentication is disabled.
+    ///
+    /// @throws EtcdException of kind `DENIED` if etcd rejects the password
+    public void logIn(Endpoint endpoint, Duration deadline)
+            throws EtcdException, InterruptedException {
+        try {
+            channels.to(endpoint).logIn(within(deadline));
+        } catch (StatusException e) {
+            throw GrpcFailures.of(endpoint, "authentication", deadline, e);
+        }
     }
 
     @Override
@@ -177,23 +184,5 @@ public final class GrpcEtcd implements Etcd {
                 .setCountOnly(true)
                 .setSerializable(serializable)
                 .build();
-    }
-
-    /// Makes one blocking call.
-    static <RequestT, ResponseT> ResponseT call(
-            Channel channel,
-            MethodDescriptor<RequestT, ResponseT> method,
-            RequestT request,
-            CallOptions options)
-            throws StatusException, InterruptedException {
-        try {
-            return ClientCalls.blockingV2UnaryCall(channel, method, options, request);
-        } catch (StatusException e) {
-            // gRPC reports an interrupt as a canceled call and leaves the interrupt flag set.
-            if (e.getStatus().getCode() == Status.Code.CANCELLED && Thread.interrupted()) {
-                throw new InterruptedException();
-            }
-            throw e;
-        }
     }
 }

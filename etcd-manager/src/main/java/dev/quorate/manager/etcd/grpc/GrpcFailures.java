@@ -51,9 +51,18 @@ final class GrpcFailures {
                 || errorText.startsWith("auth: ");
     }
 
+    /// Returns whether the token has expired, or is older than a change to users or roles.
+    static boolean isStaleToken(Status status) {
+        var errorText = errorText(status);
+        return status.getCode() == Status.Code.UNAUTHENTICATED
+                || errorText.endsWith("invalid auth token")
+                || errorText.endsWith("revision of auth store is old")
+                || errorText.equals("auth: revision in header is old");
+    }
+
     static EtcdException.Kind kind(Status status) {
         var errorText = errorText(status);
-        if (isDeniedByServer(status)) {
+        if (isDeniedByServer(status) || isStaleToken(status)) {
             return EtcdException.Kind.DENIED;
         }
         return switch (status.getCode()) {
@@ -78,7 +87,8 @@ final class GrpcFailures {
     }
 
     private static EtcdException.Kind unavailable(Status status, String errorText) {
-        if (errorText.startsWith("etcdserver: request timed out")) {
+        if (errorText.startsWith("etcdserver: request timed out")
+                || errorText.equals(PasswordLogin.TIMED_OUT)) {
             return EtcdException.Kind.DEADLINE;
         }
         if (errorText.equals("etcdserver: server stopped")) {

@@ -16,6 +16,7 @@ import dev.quorate.manager.etcd.proto.LeaseTimeToLiveRequest;
 import dev.quorate.manager.etcd.proto.RangeRequest;
 
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.grpc.StatusException;
 
 import java.time.Duration;
@@ -23,7 +24,8 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// Implements [WatchClient] over gRPC, with one connection per endpoint. Calls are never retried.
+/// Implements [WatchClient] over gRPC, with one connection per endpoint. Calls are repeated only
+/// after a login.
 public final class GrpcWatchClient implements WatchClient {
     /// The TTL that etcd returns for an unknown lease (`lease/leasehttp/http.go`, `v3_server.go`).
     private static final long NO_SUCH_LEASE = -1;
@@ -40,10 +42,30 @@ public final class GrpcWatchClient implements WatchClient {
         if (startRevision < 1) {
             throw new IllegalArgumentException("invalid start revision: " + startRevision);
         }
-        var call = new WatchCall(endpoint, channels.to(endpoint));
+        var connection = channels.to(endpoint);
+        try {
+            return connection
+                    .login()
+                    .<WatchStream, EtcdException>run(
+                            GrpcEtcd.within(deadline),
+                            () -> open(endpoint, connection, startRevision, deadline));
+        } catch (StatusException e) {
+            throw GrpcFailures.of(endpoint, "watch", deadline, e);
+        }
+    }
+
+    /// etcd checks the token only when it creates the watch, so the watch outlives its token.
+    private static WatchStream open(
+            Endpoint endpoint, Connection connection, long startRevision, Duration deadline)
+            throws EtcdException, StatusException, InterruptedException {
+        var call = new WatchCall(endpoint, connection.channel());
         var opened = false;
         try {
-            call.open(startRevision, deadline);
+            var refusal = call.open(startRevision, deadline);
+            // 3.4 reports an expired token as "permission denied", so any refusal leads to a login.
+            if (refusal.isPresent() && connection.login().isConfigured()) {
+                throw Status.UNAUTHENTICATED.withDescription(refusal.get()).asException();
+            }
             opened = true;
             return call;
         } finally {
@@ -152,7 +174,7 @@ public final class GrpcWatchClient implements WatchClient {
             Duration deadline)
             throws EtcdException, InterruptedException {
         try {
-            return GrpcEtcd.call(channels.to(endpoint), method, request, GrpcEtcd.within(deadline));
+            return channels.to(endpoint).call(method, request, GrpcEtcd.within(deadline));
         } catch (StatusException e) {
             throw GrpcFailures.of(endpoint, call, deadline, e);
         }

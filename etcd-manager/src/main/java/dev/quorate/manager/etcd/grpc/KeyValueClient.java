@@ -19,6 +19,7 @@ import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.grpc.StatusException;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -29,6 +30,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /// Reads and writes keys through any reachable endpoint of a cluster. Reads are linearizable. Keys
@@ -53,10 +55,12 @@ public final class KeyValueClient implements AutoCloseable {
 
     private final Client client;
     private final KV keys;
+    private final PasswordLogin login;
     private final String where;
     private final Duration deadline;
 
-    private KeyValueClient(Client client, String where, Duration deadline) {
+    private KeyValueClient(Client client, PasswordLogin login, String where, Duration deadline) {
+        this.login = login;
         this.client = client;
         this.keys = client.getKVClient();
         this.where = where;
@@ -69,55 +73,56 @@ public final class KeyValueClient implements AutoCloseable {
     public static KeyValueClient of(
             List<Endpoint> endpoints, ClientCredentials credentials, Duration deadline)
             throws EtcdException {
-        var urls =
-                endpoints.stream()
-                        .map(endpoint -> (credentials.tls() ? "https://" : "http://") + endpoint);
+        var where = endpoints.stream().map(Endpoint::toString).collect(Collectors.joining(","));
+        // jetcd's own login reads the password once, and fails if authentication is disabled.
+        var login = new PasswordLogin(credentials.login());
         var client =
                 Client.builder()
-                        .endpoints(urls.toArray(String[]::new))
+                        // jetcd's `endpoints` does not escape the brackets of IPv6 addresses.
+                        .target("ip:///" + where.replace("[", "%5B").replace("]", "%5D"))
                         .sslContext(credentials.tls() ? credentials.context() : null)
                         // By default, a call to a cluster that is down would wait forever.
                         .waitForReady(false)
-                        .interceptor(new Deadlines(deadline))
+                        .interceptor(new Deadlines(deadline), login)
                         .maxInboundMessageSize(RESPONSE_BYTES_MAX)
                         .keepaliveTime(KEEP_ALIVE)
                         .keepaliveTimeout(KEEP_ALIVE_TIMEOUT)
                         .build();
-        var where = endpoints.stream().map(Endpoint::toString).collect(Collectors.joining(","));
-        return new KeyValueClient(client, where, deadline);
+        return new KeyValueClient(client, login, where, deadline);
     }
 
     /// Returns the value of a key, or empty if the key does not exist.
     public Optional<byte[]> get(String key) throws EtcdException, InterruptedException {
-        var found = await("get " + key, keys.get(bytes(key))).getKvs();
+        var found = await("get " + key, () -> keys.get(bytes(key))).getKvs();
         return found.stream().findFirst().map(pair -> pair.getValue().getBytes());
     }
 
     /// @return the revision at which the value was written
     public long put(String key, byte[] value) throws EtcdException, InterruptedException {
-        var response = await("put " + key, keys.put(bytes(key), ByteSequence.from(value)));
+        var response = await("put " + key, () -> keys.put(bytes(key), ByteSequence.from(value)));
         return response.getHeader().getRevision();
     }
 
     /// @return whether the key existed
     public boolean delete(String key) throws EtcdException, InterruptedException {
-        return await("delete " + key, keys.delete(bytes(key))).getDeleted() > 0;
+        return await("delete " + key, () -> keys.delete(bytes(key))).getDeleted() > 0;
     }
 
     /// Counts the keys with a prefix. An empty prefix counts all keys.
     public long count(String prefix) throws EtcdException, InterruptedException {
         var option = GetOption.builder().withCountOnly(true);
-        var response =
-                prefix.isEmpty()
-                        ? keys.get(ZERO, option.withRange(ZERO).build())
-                        : keys.get(bytes(prefix), option.isPrefix(true).build());
+        Supplier<CompletableFuture<GetResponse>> response =
+                () ->
+                        prefix.isEmpty()
+                                ? keys.get(ZERO, option.withRange(ZERO).build())
+                                : keys.get(bytes(prefix), option.isPrefix(true).build());
         return await("count " + prefix, response).getCount();
     }
 
     /// Counts all keys at a revision that has not been compacted.
     public long countAt(long revision) throws EtcdException, InterruptedException {
         var option = GetOption.builder().withCountOnly(true).withRange(ZERO).withRevision(revision);
-        return await("count at " + revision, keys.get(ZERO, option.build())).getCount();
+        return await("count at " + revision, () -> keys.get(ZERO, option.build())).getCount();
     }
 
     /// A key with its value and metadata.
@@ -144,7 +149,7 @@ public final class KeyValueClient implements AutoCloseable {
 
     /// Looks up a binary key. Returns empty if it does not exist.
     public Optional<Entry> find(byte[] key) throws EtcdException, InterruptedException {
-        return await("get", keys.get(ByteSequence.from(key))).getKvs().stream()
+        return await("get", () -> keys.get(ByteSequence.from(key))).getKvs().stream()
                 .findFirst()
                 .map(Entry::of);
     }
@@ -158,7 +163,7 @@ public final class KeyValueClient implements AutoCloseable {
         var name = ByteSequence.from(key);
         var unchanged = new Cmp(name, Cmp.Op.EQUAL, CmpTarget.modRevision(modRevision));
         var put = Op.put(name, ByteSequence.from(value), PutOption.DEFAULT);
-        return await("put", keys.txn().If(unchanged).Then(put).commit()).isSucceeded();
+        return await("put", () -> keys.txn().If(unchanged).Then(put).commit()).isSucceeded();
     }
 
     /// Passes every key at a revision to a consumer, in key order, holding one page in memory. A
@@ -172,9 +177,10 @@ public final class KeyValueClient implements AutoCloseable {
         while (true) {
             var option =
                     GetOption.builder().withRange(ZERO).withRevision(revision).withLimit(limit);
+            var start = from;
             GetResponse page;
             try {
-                page = await("range read", keys.get(from, option.build()));
+                page = await("range read", () -> keys.get(start, option.build()));
             } catch (EtcdException refused) {
                 if (limit == 1
                         || Status.fromThrowable(refused).getCode()
@@ -198,14 +204,22 @@ public final class KeyValueClient implements AutoCloseable {
         }
     }
 
-    private <T> T await(String call, CompletableFuture<T> pending)
+    private <T> T await(String call, Supplier<CompletableFuture<T>> request)
             throws EtcdException, InterruptedException {
+        try {
+            return login.run(GrpcEtcd.within(deadline), () -> await(request.get()));
+        } catch (StatusException e) {
+            throw GrpcFailures.of(where, call, deadline, e.getStatus(), e);
+        }
+    }
+
+    private <T> T await(CompletableFuture<T> pending) throws StatusException, InterruptedException {
         try {
             return pending.get(deadline.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            throw GrpcFailures.of(where, call, deadline, Status.DEADLINE_EXCEEDED, e);
+            throw Status.DEADLINE_EXCEEDED.withCause(e).asException();
         } catch (ExecutionException e) {
-            throw GrpcFailures.of(where, call, deadline, Status.fromThrowable(e), e);
+            throw Status.fromThrowable(e).asException();
         } finally {
             pending.cancel(true);
         }

@@ -7,7 +7,6 @@ import dev.quorate.manager.etcd.proto.MaintenanceGrpc;
 import dev.quorate.manager.etcd.proto.StatusRequest;
 
 import io.grpc.CallOptions;
-import io.grpc.Channel;
 import io.grpc.StatusException;
 
 import java.time.Duration;
@@ -36,13 +35,13 @@ final class ProbeCalls {
         }
     }
 
-    EndpointProbe run(Channel channel) throws InterruptedException {
+    EndpointProbe run(Connection connection) throws InterruptedException {
         var options = GrpcEtcd.within(deadline);
         List<Callable<Part>> calls =
                 List.of(
-                        () -> status(channel, options),
-                        () -> read(channel, options, false),
-                        () -> read(channel, options, true));
+                        () -> status(connection, options),
+                        () -> read(connection, options, false),
+                        () -> read(connection, options, true));
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             var parts = threads.invokeAll(calls).stream().map(Future::resultNow).toList();
             var status = parts.get(0).status();
@@ -59,11 +58,10 @@ final class ProbeCalls {
         }
     }
 
-    private Part status(Channel channel, CallOptions options) throws InterruptedException {
+    private Part status(Connection connection, CallOptions options) throws InterruptedException {
         try {
             var answer =
-                    GrpcEtcd.call(
-                            channel,
+                    connection.call(
                             MaintenanceGrpc.getStatusMethod(),
                             StatusRequest.getDefaultInstance(),
                             options);
@@ -73,12 +71,15 @@ final class ProbeCalls {
         }
     }
 
-    private Part read(Channel channel, CallOptions options, boolean serializable)
+    private Part read(Connection connection, CallOptions options, boolean serializable)
             throws InterruptedException {
         try {
-            GrpcEtcd.call(channel, KVGrpc.getRangeMethod(), GrpcEtcd.read(serializable), options);
+            connection.call(KVGrpc.getRangeMethod(), GrpcEtcd.read(serializable), options);
         } catch (StatusException e) {
-            if (!GrpcFailures.isDeniedByServer(e.getStatus())) {
+            // A login starts only after the member has responded to the read.
+            var responded =
+                    serializable && PasswordLogin.TIMED_OUT.equals(e.getStatus().getDescription());
+            if (!responded && !GrpcFailures.isDeniedByServer(e.getStatus())) {
                 return failed(serializable ? "serializable read" : "linearizable read", e);
             }
         }

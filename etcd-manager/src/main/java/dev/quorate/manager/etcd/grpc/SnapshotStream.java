@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -35,8 +36,23 @@ final class SnapshotStream {
     }
 
     /// @return the number of bytes written, including etcd's 32-byte trailer
-    long copy(Channel channel, OutputStream sink)
+    long copy(Connection connection, OutputStream sink)
             throws EtcdException, IOException, InterruptedException {
+        try {
+            // etcd denies a snapshot before it sends any data, so a second attempt starts clean.
+            return connection
+                    .login()
+                    .<Long, EtcdException>run(
+                            GrpcEtcd.within(idleDeadline), () -> copy(connection.channel(), sink));
+        } catch (StatusException e) {
+            throw GrpcFailures.of(endpoint, CALL, idleDeadline, e);
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+    }
+
+    private long copy(Channel channel, OutputStream sink)
+            throws EtcdException, StatusException, InterruptedException {
         var call =
                 ClientCalls.blockingV2ServerStreamingCall(
                         channel,
@@ -45,8 +61,8 @@ final class SnapshotStream {
                         SnapshotRequest.getDefaultInstance());
         try {
             return copy(call, sink);
-        } catch (StatusException e) {
-            throw GrpcFailures.of(endpoint, CALL, idleDeadline, e);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         } finally {
             // Stops etcd from sending more. Has no effect on a finished call.
             call.cancel("snapshot canceled by the client", null);

@@ -58,7 +58,10 @@ final class WatchCall implements WatchStream {
     }
 
     /// Sends the request and waits until etcd confirms the watch.
-    void open(long startRevision, Duration deadline) throws EtcdException, InterruptedException {
+    ///
+    /// @return etcd's reason if it refused the watch, which is also the first message
+    Optional<String> open(long startRevision, Duration deadline)
+            throws EtcdException, InterruptedException {
         var headers = new Metadata();
         headers.put(REQUIRE_LEADER, "true");
         openTimeout = deadline;
@@ -89,14 +92,16 @@ final class WatchCall implements WatchStream {
                     EtcdException.Kind.OTHER,
                     "%s: the first watch response did not confirm the watch".formatted(endpoint));
         }
-        if (created.get().message() instanceof Message.Canceled) {
+        if (created.get().message() instanceof Message.Canceled canceled) {
             lock.lock();
             try {
                 queue.addFirst(created.get());
             } finally {
                 lock.unlock();
             }
+            return Optional.of(canceled.reason()).filter(_ -> canceled.compactRevision() == 0);
         }
+        return Optional.empty();
     }
 
     @Override

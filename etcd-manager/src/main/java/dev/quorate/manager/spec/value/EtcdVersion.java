@@ -1,6 +1,8 @@
 package dev.quorate.manager.spec.value;
 
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -21,7 +23,8 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
                     .thenComparingInt(EtcdVersion::patch);
     private static final String NUMBER = "(0|[1-9][0-9]{0,4})";
     private static final Pattern FULL = Pattern.compile(NUMBER + "\\." + NUMBER + "\\." + NUMBER);
-    private static final Pattern REPORTED = Pattern.compile(FULL.pattern() + "(?:[-+].*)?");
+    private static final Pattern REPORTED =
+            Pattern.compile("v?" + FULL.pattern() + "(?:[^0-9].*)?");
     private static final Pattern WITH_PREFIX = Pattern.compile("[vV](.+)");
     private static final Pattern WITHOUT_PATCH = Pattern.compile(NUMBER + "\\." + NUMBER);
 
@@ -92,6 +95,25 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
                             "a snapshot sent between members loses users and roles, and a crash"
                                     + " during defragmentation corrupts data (fixed in 3.5.6)";
                 });
+    }
+
+    /// Returns the known defects that matter for a cluster that Quorate only backs up.
+    public List<String> defects() {
+        var defects = new ArrayList<String>();
+        dataLossBug().ifPresent(defects::add);
+        // etcd-io/etcd#14370
+        if (isLine(4) && patch < 21) {
+            defects.add(
+                    "a single-member cluster can lose an acknowledged write in a crash (fixed in"
+                            + " 3.4.21)");
+        }
+        // etcd-io/etcd#18089
+        if (isLine(4) ? patch < 34 : isLine(5) && patch < 16) {
+            defects.add(
+                    "a watch can miss a deletion at the compaction revision, which affects the archive (fixed in %s)"
+                            .formatted(isLine(4) ? "3.4.34" : "3.5.16"));
+        }
+        return List.copyOf(defects);
     }
 
     /// Returns true if etcd accepts a learner while a voter is down, provided that a quorum of the

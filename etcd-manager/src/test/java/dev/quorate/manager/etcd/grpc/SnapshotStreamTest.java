@@ -28,6 +28,7 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -170,7 +171,8 @@ class SnapshotStreamTest {
 
     private long copy(OutputStream sink, Duration idle) throws Exception {
         var endpoint = new Endpoint("127.0.0.1", server.getPort());
-        return new SnapshotStream(endpoint, idle).copy(channel, sink);
+        return new SnapshotStream(endpoint, idle)
+                .copy(new Connection(channel, new PasswordLogin(Optional.empty())), sink);
     }
 
     private static void sendEmptyWhileReady(ServerCallStreamObserver<SnapshotResponse> responses) {

@@ -64,7 +64,25 @@ class EtcdVersionTest {
     void parsesReportedVersionsEvenIfUnsupported() {
         assertThat(EtcdVersion.reported("3.4.0")).contains(new EtcdVersion(3, 4, 0));
         assertThat(EtcdVersion.reported("3.8.0-rc.1")).contains(new EtcdVersion(3, 8, 0));
+        assertThat(EtcdVersion.reported("v3.5.21-k3s1")).contains(new EtcdVersion(3, 5, 21));
+        assertThat(EtcdVersion.reported("4.0.1.el9")).contains(new EtcdVersion(4, 0, 1));
         assertThat(EtcdVersion.reported("not_decided")).isEmpty();
+    }
+
+    @Test
+    void listsDefectsUntilTheReleaseThatFixesThem() {
+        assertThat(new EtcdVersion(3, 4, 20).defects()).hasSize(2);
+        assertThat(new EtcdVersion(3, 4, 33).defects())
+                .singleElement()
+                .asString()
+                .contains("3.4.34");
+        assertThat(new EtcdVersion(3, 5, 2).defects()).hasSize(2);
+        assertThat(new EtcdVersion(3, 5, 15).defects())
+                .singleElement()
+                .asString()
+                .contains("3.5.16");
+        assertThat(Stream.of("3.4.34", "3.5.16", "3.6.0").map(EtcdVersion::parse))
+                .allMatch(version -> version.defects().isEmpty());
     }
 
     @Test

@@ -1,0 +1,302 @@
+package dev.quorate.app.adoption;
+
+import static dev.quorate.app.adoption.AdoptionErrors.badInput;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EndpointProbe;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.MemberList;
+import dev.quorate.manager.etcd.grpc.ClientCredentials;
+import dev.quorate.manager.etcd.grpc.GrpcEtcd;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.URI;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Collectors;
+
+/// Checks that Quorate can back up an external cluster with the given settings, and names the cause
+/// if it cannot. It only reads from etcd.
+public final class ConnectionCheck {
+    static final Duration DEADLINE = Duration.ofSeconds(5);
+
+    private static final EtcdVersion OLDEST = new EtcdVersion(3, 4, 0);
+
+    private final ExternalSpec spec;
+    private final TlsDiagnosis tls;
+    private final GrpcEtcd etcd;
+
+    private ConnectionCheck(ExternalSpec spec, TlsDiagnosis tls, GrpcEtcd etcd) {
+        this.spec = spec;
+        this.tls = tls;
+        this.etcd = etcd;
+    }
+
+    /// What the cluster reported.
+    ///
+    /// @param version the lowest version of the responding members
+    /// @param members the length of the member list
+    /// @param dbSize the largest database of the responding members, in bytes
+    /// @param warnings each in lowercase and without a final period
+    public record Result(
+            long clusterId,
+            EtcdVersion version,
+            int members,
+            long revision,
+            long dbSize,
+            List<String> warnings) {
+        public Result {
+            warnings = List.copyOf(warnings);
+        }
+    }
+
+    private record Response(
+            URI url, EndpointProbe.Status status, EtcdVersion version, MemberList list) {}
+
+    /// Checks all endpoints. An endpoint that does not respond is only a warning if another does.
+    ///
+    /// @throws OperatorException with exit code 10 if no endpoint responds, and otherwise 2
+    public static Result run(ExternalSpec spec, InstantSource clock) throws InterruptedException {
+        var tls = TlsDiagnosis.checkFiles(spec, clock.instant());
+        try (var etcd = new GrpcEtcd(ClientCredentials.of(spec))) {
+            return new ConnectionCheck(spec, tls, etcd).checkAll();
+        }
+    }
+
+    private Result checkAll() throws InterruptedException {
+        Map<URI, Future<Response>> pending = new LinkedHashMap<>();
+        var responses = new ArrayList<Response>();
+        var warnings = new ArrayList<String>();
+        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            spec.endpoints().forEach(url -> pending.put(url, threads.submit(() -> check(url))));
+            for (var response : pending.values()) {
+                try {
+                    responses.add(response.get());
+                } catch (ExecutionException e) {
+                    switch (e.getCause()) {
+                        case EtcdException silent -> warnings.add(silent.getMessage());
+                        case RuntimeException refused -> throw refused;
+                        case null, default -> throw new IllegalStateException(e);
+                    }
+                }
+            }
+        }
+        if (responses.isEmpty()) {
+            throw new OperatorException(
+                    Failure.CLUSTER_UNREACHABLE,
+                    ErrorCode.CLUSTER_UNREACHABLE,
+                    "no endpoint responded: " + String.join("; ", warnings),
+                    AdoptionErrors.UNCHANGED,
+                    "check that etcd is running, and that --endpoints lists its client URLs");
+        }
+        for (var i = 0; i < responses.size(); i++) {
+            for (var other : responses.subList(0, i)) {
+                requireSameCluster(other, responses.get(i));
+            }
+        }
+        return summarize(responses, warnings);
+    }
+
+    private Result summarize(List<Response> responses, List<String> warnings) {
+        if (!spec.usesTls()) {
+            warnings.add(
+                    "the connection uses plain HTTP, so %s sent unencrypted"
+                            .formatted(
+                                    spec.login().isPresent()
+                                            ? "the password and all data are"
+                                            : "all data is"));
+        }
+        if (responses.stream().noneMatch(response -> response.list().confirmed())) {
+            warnings.add("the cluster has no quorum, so its data may be out of date");
+        }
+        var versions = responses.stream().map(Response::version).distinct().sorted().toList();
+        for (var version : versions) {
+            version.defects()
+                    .forEach(defect ->
+                            warnings.add(
+                                    "etcd %s has a known defect: %s".formatted(version, defect)));
+        }
+        var newest =
+                responses.stream()
+                        .max(Comparator.comparingLong(response -> response.status().appliedIndex()))
+                        .orElseThrow();
+        return new Result(
+                newest.status().clusterId(),
+                versions.getFirst(),
+                newest.list().members().size(),
+                newest.status().revision(),
+                responses.stream()
+                        .mapToLong(response -> response.status().dbSize())
+                        .max()
+                        .orElseThrow(),
+                warnings);
+    }
+
+    /// @throws EtcdException if the endpoint is unavailable, rather than the settings wrong
+    private Response check(URI url) throws EtcdException, InterruptedException {
+        var endpoint = Endpoint.of(url);
+        try {
+            etcd.logIn(endpoint, DEADLINE);
+            var list = etcd.members(endpoint, false, DEADLINE);
+            // kine implements a few calls for the Kubernetes API server, with empty headers.
+            if (list.clusterId() == 0) {
+                throw notEtcd(url, "it reports no cluster ID");
+            }
+            var probe = etcd.probe(endpoint, DEADLINE);
+            var status =
+                    probe.status()
+                            .orElseThrow(() ->
+                                    new EtcdException(EtcdException.Kind.OTHER, probe.problem()));
+            var version = version(url, status.version());
+            startSnapshot(endpoint);
+            return new Response(
+                    url,
+                    status,
+                    version,
+                    probe.linearizable() ? etcd.members(endpoint, true, DEADLINE) : list);
+        } catch (EtcdException e) {
+            var text = String.valueOf(e.getMessage());
+            switch (e.kind()) {
+                case DENIED -> throw denied(text);
+                case UNSUPPORTED -> throw notEtcd(url, text);
+                case UNREACHABLE, UNTRUSTED, OTHER -> tls.diagnose(url, text);
+                case DEADLINE, OUT_OF_RANGE -> {}
+            }
+            throw e;
+        }
+    }
+
+    private static EtcdVersion version(URI url, String reported) {
+        var version =
+                EtcdVersion.reported(reported)
+                        .orElseThrow(() ->
+                                notEtcd(
+                                        url,
+                                        "it reports the version '%s'"
+                                                .formatted(Text.printable(reported))));
+        if (version.compareTo(OLDEST) < 0) {
+            throw badInput(
+                    ErrorCode.ETCD_TOO_OLD,
+                    "%s runs etcd %s, but 3.4 or later is required".formatted(url, version),
+                    "upgrade etcd to 3.4 or later");
+        }
+        return version;
+    }
+
+    /// Starts a snapshot and cancels it at the first byte. This needs the root role, and unlike the
+    /// calls that read roles, it appends nothing to the Raft log.
+    private void startSnapshot(Endpoint endpoint) throws EtcdException, InterruptedException {
+        var cancel =
+                new OutputStream() {
+                    @Override
+                    public void write(int value) throws IOException {
+                        throw new IOException("the snapshot has started");
+                    }
+                };
+        try {
+            etcd.snapshot(endpoint, cancel, DEADLINE);
+        } catch (IOException started) {
+            // Only the sink throws this, so etcd has permitted the call.
+            return;
+        }
+    }
+
+    private OperatorException denied(String text) {
+        if (text.contains("authentication failed")) {
+            return badInput(
+                    ErrorCode.LOGIN_FAILED,
+                    "wrong user name or password: " + text,
+                    "check --user and the password");
+        }
+        var user = spec.login().map(ExternalSpec.Login::user).or(tls::commonName);
+        if (user.isEmpty() || text.contains("user name is empty")) {
+            return badInput(
+                    ErrorCode.LOGIN_REQUIRED,
+                    "authentication is enabled, but no user was given: " + text,
+                    "add --user root --password-file FILE");
+        }
+        var fromCertificate = spec.login().isEmpty();
+        return badInput(
+                ErrorCode.ETCD_DENIED,
+                "user %s%s does not have the root role, which snapshots require: %s"
+                        .formatted(
+                                user.get(),
+                                fromCertificate
+                                        ? " (the common name of the client certificate)"
+                                        : "",
+                                text),
+                (fromCertificate
+                                ? "etcdctl --user root user add '%s' --no-password  # unless the user exists\n"
+                                        .formatted(user.get())
+                                : "")
+                        + "etcdctl --user root user grant-role '%s' root".formatted(user.get()));
+    }
+
+    private static OperatorException notEtcd(URI url, String evidence) {
+        return badInput(
+                ErrorCode.NOT_ETCD,
+                "%s is not etcd, but probably kine or another emulation: %s"
+                        .formatted(url, evidence),
+                "back up the database behind it with that database's own tools");
+    }
+
+    /// etcd derives its IDs from the peer URLs and the token, so unrelated clusters can share them.
+    private void requireSameCluster(Response first, Response second) throws InterruptedException {
+        String difference;
+        if (first.status().clusterId() != second.status().clusterId()) {
+            difference =
+                    "their cluster IDs are %x and %x"
+                            .formatted(first.status().clusterId(), second.status().clusterId());
+        } else if (first.list().confirmed()
+                && second.list().confirmed()
+                && !Set.copyOf(first.list().members())
+                        .equals(Set.copyOf(second.list().members()))) {
+            difference =
+                    "they have the same cluster ID, but different members: %s and %s"
+                            .formatted(describe(first), describe(second));
+        } else if (first.status().member().equals(second.status().member())
+                && !isSameProcess(first, second)) {
+            difference = "they have the same cluster ID and member ID, but different Raft logs";
+        } else {
+            return;
+        }
+        throw badInput(
+                ErrorCode.ENDPOINTS_DIFFER,
+                "%s and %s belong to different clusters: %s"
+                        .formatted(first.url(), second.url(), difference),
+                "list only the endpoints of one cluster in --endpoints");
+    }
+
+    /// Two addresses of one process report a Raft index that never decreases.
+    private boolean isSameProcess(Response first, Response second) throws InterruptedException {
+        var indexes = new ArrayList<Long>();
+        for (var response : List.of(first, second, first)) {
+            etcd.probe(Endpoint.of(response.url()), DEADLINE)
+                    .status()
+                    .ifPresent(status -> indexes.add(status.raftIndex()));
+        }
+        return indexes.equals(indexes.stream().sorted().toList());
+    }
+
+    private static String describe(Response response) {
+        return response.list().members().stream()
+                .map(member -> member.name() + "=" + String.join(",", member.clientUrls()))
+                .collect(Collectors.joining(" ", "[", "]"));
+    }
+}

@@ -1,0 +1,240 @@
+package dev.quorate.app.adoption;
+
+import static dev.quorate.app.adoption.AdoptionErrors.badInput;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.ExternalSpec.Installation;
+
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/// Finds the endpoint and credentials of the etcd on this machine: from the running process, or
+/// else from the known locations of common installers. It does not connect to etcd.
+public final class EtcdDiscovery {
+    static final String USE_FLAGS =
+            "instead of --discover, pass --endpoints, and for TLS also --cacert, --cert and --key";
+
+    private static final int MAIN_PORT = 2379;
+    private static final String DEBIAN_DEFAULTS = "etc/default/etcd";
+
+    private final Path root;
+
+    /// @param root the directory that contains `proc`, `etc` and `var`; `/` except in tests
+    public EtcdDiscovery(Path root) {
+        this.root = root;
+    }
+
+    /// The result of discovery.
+    ///
+    /// @param source where the settings come from, such as `etcd process 812 (kubeadm static pod)`
+    /// @param notes each in lowercase and without a final period
+    public record Found(ExternalSpec spec, String source, List<String> notes) {
+        public Found {
+            notes = List.copyOf(notes);
+        }
+    }
+
+    /// @throws OperatorException if there is no etcd, no permission, or no clear choice
+    public Found discover() {
+        var found = new ArrayList<Found>();
+        var notes = new ArrayList<String>();
+        var unreadable = new ArrayList<OperatorException>();
+        for (var process : RunningEtcd.list(root)) {
+            try {
+                if (process.isManaged()) {
+                    continue;
+                }
+                if (process.sharesNetwork()) {
+                    found.add(fromProcess(process));
+                } else {
+                    notes.add(
+                            "ignored etcd process %d in another network namespace"
+                                    .formatted(process.pid()));
+                }
+            } catch (IOException e) {
+                // A process that has exited is no error.
+                if (Files.exists(process.proc("cmdline"))) {
+                    var file =
+                            e instanceof FileSystemException at && at.getFile() != null
+                                    ? Path.of(at.getFile())
+                                    : process.proc("environ");
+                    unreadable.add(
+                            AdoptionErrors.unreadable(
+                                    "the settings of etcd process %d in".formatted(process.pid()),
+                                    file,
+                                    e));
+                }
+            }
+        }
+        // The unreadable process could be the main one, so no other may take its place.
+        if (!unreadable.isEmpty() && found.stream().noneMatch(EtcdDiscovery::isMain)) {
+            throw unreadable.getFirst();
+        }
+        var chosen = found.isEmpty() ? fromKnownLocations(notes) : choose(found);
+        notes.addAll(chosen.notes());
+        unreadable.forEach(problem -> notes.add(problem.problem()));
+        found.stream()
+                .filter(other -> !other.equals(chosen))
+                .forEach(other ->
+                        notes.add(
+                                "%s is not included; to adopt it too, use %s"
+                                        .formatted(other.source(), flags(other.spec()))));
+        return new Found(chosen.spec(), chosen.source(), notes);
+    }
+
+    /// Returns the directories that contain the executables of the running etcd processes. A
+    /// directory below `/proc` is valid only while that process runs.
+    public List<Path> runningBinaries() {
+        return RunningEtcd.list(root).stream()
+                .flatMap(process -> process.binaryDirectory().stream())
+                .distinct()
+                .toList();
+    }
+
+    private Found fromProcess(RunningEtcd process) throws IOException {
+        var settings = process.settings();
+        var certificate = settings.get("cert-file").orElse("");
+        Installation installation;
+        if (certificate.contains("/rancher/rke2/")) {
+            installation = Installation.RKE2;
+        } else if (certificate.startsWith("/etc/ssl/etcd/ssl/")) {
+            installation = Installation.KUBESPRAY;
+        } else if (certificate.matches("/etc/kubernetes/(pki|ssl)/etcd/server\\.crt")) {
+            installation = Installation.KUBEADM;
+        } else if (process.command().getFirst().equals("/usr/bin/etcd")
+                && Files.exists(root.resolve(DEBIAN_DEFAULTS))) {
+            installation = Installation.DEBIAN;
+        } else {
+            installation = Installation.OTHER;
+        }
+        var kind =
+                installation == Installation.OTHER ? "" : " (%s)".formatted(describe(installation));
+        return new DiscoveredSpec(settings, process::hostPath)
+                .derive(installation, "etcd process " + process.pid() + kind);
+    }
+
+    private static boolean isMain(Found found) {
+        return found.spec().endpoints().getFirst().getPort() == MAIN_PORT;
+    }
+
+    private static Found choose(List<Found> found) {
+        var main =
+                found.size() == 1 ? found : found.stream().filter(EtcdDiscovery::isMain).toList();
+        if (main.size() == 1) {
+            return main.getFirst();
+        }
+        throw badInput(
+                ErrorCode.DISCOVERY_FAILED,
+                "found %d etcd processes and cannot tell which is the main one"
+                        .formatted(found.size()),
+                found.stream()
+                        .map(each ->
+                                "instead of --discover, pass %s  # %s"
+                                        .formatted(flags(each.spec()), each.source()))
+                        .collect(Collectors.joining("\n")));
+    }
+
+    private static String flags(ExternalSpec spec) {
+        return "--endpoints "
+                + spec.endpoints().getFirst()
+                + spec.caFile().map(file -> " --cacert " + file).orElse("")
+                + spec.client()
+                        .map(client ->
+                                " --cert %s --key %s"
+                                        .formatted(client.certFile(), client.keyFile()))
+                        .orElse("");
+    }
+
+    private Found fromKnownLocations(List<String> ignored) {
+        for (var installation : List.of(Installation.RKE2, Installation.K3S)) {
+            var server = "var/lib/rancher/%s/server".formatted(installation.label());
+            if (exists(server + "/db/etcd/member")) {
+                var tls = "/" + server + "/tls/etcd/";
+                var settings =
+                        Map.of(
+                                "listen-client-urls", "https://127.0.0.1:" + MAIN_PORT,
+                                "cert-file", tls + "server-client.crt",
+                                "key-file", tls + "server-client.key",
+                                "trusted-ca-file", tls + "server-ca.crt");
+                return fromFiles(new EtcdSettings(settings), installation, server);
+            }
+            if (exists(server + "/db/state.db")) {
+                throw badInput(
+                        ErrorCode.NOT_ETCD,
+                        "%s on this machine stores its data in SQLite (%s), not in etcd"
+                                .formatted(
+                                        installation.label(),
+                                        root.resolve(server + "/db/state.db")),
+                        "back up that file, or restart k3s with --cluster-init to migrate to etcd");
+            }
+        }
+        // Kubespray can leave both of the first two files; the manifest then belongs to the server.
+        for (var location :
+                List.of(
+                        Map.entry("etc/kubernetes/manifests/etcd.yaml", Installation.KUBEADM),
+                        Map.entry("etc/etcd.env", Installation.KUBESPRAY),
+                        Map.entry(DEBIAN_DEFAULTS, Installation.DEBIAN))) {
+            if (exists(location.getKey())) {
+                var file = root.resolve(location.getKey());
+                try {
+                    return fromFiles(
+                            EtcdSettings.ofLines(file), location.getValue(), location.getKey());
+                } catch (IOException e) {
+                    throw AdoptionErrors.unreadable("etcd's settings in", file, e);
+                }
+            }
+        }
+        throw badInput(
+                ErrorCode.DISCOVERY_FAILED,
+                "found no etcd to adopt on this machine: no process, and no files of kubeadm,"
+                        + " Kubespray, k3s, RKE2 or Debian's package"
+                        + ignored.stream().map(note -> "; " + note).collect(Collectors.joining()),
+                "run the same command on a machine where etcd runs\n" + USE_FLAGS);
+    }
+
+    private Found fromFiles(EtcdSettings settings, Installation installation, String location) {
+        return new DiscoveredSpec(
+                        settings,
+                        path ->
+                                Optional.of(path)
+                                        .filter(Path::isAbsolute)
+                                        .map(absolute -> RunningEtcd.below(root, absolute)))
+                .derive(
+                        installation,
+                        "%s (%s)".formatted(root.resolve(location), describe(installation)));
+    }
+
+    /// Unlike [Files#exists], does not mistake a closed directory for a missing installation.
+    private boolean exists(String location) {
+        var path = root.resolve(location);
+        try {
+            Files.readAttributes(path, BasicFileAttributes.class);
+            return true;
+        } catch (AccessDeniedException e) {
+            throw AdoptionErrors.unreadable("the path", path, e);
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private static String describe(Installation installation) {
+        return switch (installation) {
+            case KUBEADM -> "kubeadm static pod";
+            case KUBESPRAY -> "Kubespray";
+            case RKE2 -> "RKE2";
+            case DEBIAN -> "Debian package";
+            case K3S, OTHER -> installation.label();
+        };
+    }
+}

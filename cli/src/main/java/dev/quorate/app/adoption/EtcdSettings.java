@@ -1,0 +1,118 @@
+package dev.quorate.app.adoption;
+
+import dev.quorate.ErrorCode;
+
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/// The configuration of an etcd server, by flag name without dashes.
+record EtcdSettings(Map<String, String> values) {
+    private static final Pattern VARIABLE =
+            Pattern.compile("\\s*(?:export )?ETCD_(\\w+)=([\"']?)(.*?)\\2\\s*");
+    private static final Pattern FLAG = Pattern.compile("--?([\\w-]+)(?:=(.*))?");
+
+    /// Reads `ETCD_*` variables and arguments. Arguments take precedence.
+    static EtcdSettings of(List<String> variables, List<String> arguments) {
+        var values = new HashMap<String, String>();
+        for (var line : variables) {
+            var variable = VARIABLE.matcher(line);
+            if (variable.matches()) {
+                values.put(
+                        variable.group(1).toLowerCase(Locale.ROOT).replace('_', '-'),
+                        variable.group(3));
+            }
+        }
+        for (var i = 0; i < arguments.size(); i++) {
+            var flag = FLAG.matcher(arguments.get(i));
+            if (flag.matches()) {
+                var hasNext = i + 1 < arguments.size() && !arguments.get(i + 1).startsWith("-");
+                values.put(
+                        flag.group(1),
+                        Optional.ofNullable(flag.group(2))
+                                .orElse(hasNext ? arguments.get(i + 1) : "true"));
+            }
+        }
+        return new EtcdSettings(values);
+    }
+
+    /// Reads a file of variables, or a static pod manifest with one argument per line.
+    static EtcdSettings ofLines(Path file) throws IOException {
+        var lines = Files.readAllLines(file);
+        return of(
+                lines,
+                lines.stream()
+                        .map(line -> line.replaceAll("^\\s*- |[\"']", "").strip())
+                        .filter(line -> line.startsWith("--"))
+                        .toList());
+    }
+
+    /// Reads the YAML file of `--config-file`.
+    static EtcdSettings ofConfigFile(Path file) throws IOException {
+        var values = new HashMap<String, String>();
+        var text = Files.readString(file);
+        try {
+            var load = new Load(LoadSettings.builder().setAllowDuplicateKeys(true).build());
+            if (load.loadFromString(text) instanceof Map<?, ?> top) {
+                var client =
+                        top.get("client-transport-security") instanceof Map<?, ?> map
+                                ? map
+                                : Map.of();
+                for (var map : List.<Map<?, ?>>of(top, client)) {
+                    map.forEach((key, value) ->
+                            values.put(String.valueOf(key), value == null ? "" : value.toString()));
+                }
+            }
+        } catch (YamlEngineException e) {
+            throw AdoptionErrors.badInput(
+                    ErrorCode.DISCOVERY_FAILED,
+                    "etcd's configuration file %s is not valid YAML".formatted(file),
+                    EtcdDiscovery.USE_FLAGS);
+        }
+        return new EtcdSettings(values);
+    }
+
+    Optional<String> get(String name) {
+        return Optional.ofNullable(values.get(name)).filter(value -> !value.isEmpty());
+    }
+
+    /// Returns the HTTP and HTTPS URLs of a setting, without Unix sockets.
+    List<URI> urls(String name) {
+        return Arrays.stream(get(name).orElse("http://localhost:2379").split(",", -1))
+                .flatMap(text -> url(text.strip()).stream())
+                .toList();
+    }
+
+    private static Optional<URI> url(String text) {
+        try {
+            // Go reads an empty host as all addresses.
+            var url = new URI(text.replace("://:", "://0.0.0.0:"));
+            return Optional.of(url)
+                    .filter(_ -> text.matches("https?://.*") && url.getHost() != null);
+        } catch (URISyntaxException e) {
+            return Optional.empty();
+        }
+    }
+
+    /// A trusted CA also makes etcd require client certificates
+    /// (`client/pkg/transport/listener.go`).
+    boolean requiresClientCertificate() {
+        return get("trusted-ca-file").isPresent()
+                || get("client-cert-auth")
+                        .filter(value -> value.matches("(?i)true|t|1"))
+                        .isPresent();
+    }
+}

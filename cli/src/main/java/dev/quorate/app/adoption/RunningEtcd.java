@@ -1,0 +1,169 @@
+package dev.quorate.app.adoption;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// An etcd server process, as `/proc` shows it.
+///
+/// @param root the directory that contains `proc`
+/// @param command the executable and its arguments
+record RunningEtcd(Path root, long pid, List<String> command) {
+    /// Lists the etcd servers, in the order of their pids.
+    static List<RunningEtcd> list(Path root) {
+        try (var entries = Files.list(root.resolve("proc"))) {
+            return entries.filter(entry -> entry.getFileName().toString().matches("[0-9]+"))
+                    .flatMap(entry -> read(root, entry).stream())
+                    .sorted(Comparator.comparingLong(RunningEtcd::pid))
+                    .toList();
+        } catch (IOException e) {
+            // This system has no /proc. The known locations may still help.
+            return List.of();
+        }
+    }
+
+    private static Optional<RunningEtcd> read(Path root, Path directory) {
+        try {
+            var command = strings(directory.resolve("cmdline"));
+            // `etcd gateway` and `etcd grpc-proxy` are not servers.
+            var isServer =
+                    command.getFirst().matches("(.*/)?etcd")
+                            && (command.size() == 1 || command.get(1).startsWith("-"));
+            var pid = Long.parseLong(directory.getFileName().toString());
+            return isServer ? Optional.of(new RunningEtcd(root, pid, command)) : Optional.empty();
+        } catch (IOException e) {
+            // The process has exited.
+            return Optional.empty();
+        }
+    }
+
+    private static List<String> strings(Path file) throws IOException {
+        var text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+        return List.of(text.replaceFirst("\0+$", "").split("\0", -1));
+    }
+
+    Path proc(String name) {
+        return root.resolve("proc").resolve(Long.toString(pid)).resolve(name);
+    }
+
+    /// Returns whether Quorate started this process. It keeps a record next to each data directory.
+    boolean isManaged() {
+        return EtcdSettings.of(List.of(), command)
+                .get("data-dir")
+                .filter(data -> Files.exists(inside(Path.of(data + ".quorate.json"))))
+                .isPresent();
+    }
+
+    /// Returns whether the addresses of this process mean the same here.
+    boolean sharesNetwork() throws IOException {
+        try {
+            return Files.readSymbolicLink(proc("ns/net"))
+                    .equals(Files.readSymbolicLink(Path.of("/proc/self/ns/net")));
+        } catch (NoSuchFileException e) {
+            // This kernel has no network namespaces.
+            return true;
+        }
+    }
+
+    /// With a configuration file, etcd ignores all other flags and variables.
+    EtcdSettings settings() throws IOException {
+        var settings = EtcdSettings.of(strings(proc("environ")), command);
+        var file = settings.get("config-file");
+        if (file.isEmpty()) {
+            return settings;
+        }
+        var path = Path.of(file.get());
+        return EtcdSettings.ofConfigFile(hostPath(path).orElse(inside(path)));
+    }
+
+    /// Returns the directory of the executable, or empty without permission.
+    Optional<Path> binaryDirectory() {
+        try {
+            return Optional.ofNullable(Files.readSymbolicLink(proc("exe")).getParent())
+                    .map(directory -> hostPath(directory).orElse(inside(directory)));
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    /// Returns a path to the same file that stays valid when etcd restarts, or empty if the file
+    /// exists only in etcd's container.
+    Optional<Path> hostPath(Path path) {
+        try {
+            var absolute =
+                    path.isAbsolute()
+                            ? path
+                            : Files.readSymbolicLink(proc("cwd")).resolve(path).normalize();
+            return Stream.concat(Stream.of(below(root, absolute)), mounted(absolute).stream())
+                    .filter(candidate -> isSameFile(candidate, inside(absolute)))
+                    .findFirst();
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    private Path inside(Path path) {
+        return path.isAbsolute() ? below(proc("root"), path) : proc("cwd").resolve(path);
+    }
+
+    static Path below(Path directory, Path absolute) {
+        return directory.resolve(absolute.toString().substring(1));
+    }
+
+    private static boolean isSameFile(Path first, Path second) {
+        try {
+            return Files.isSameFile(first, second);
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /// Follows a path through the mounts of the process to the mounts of the same file system here.
+    private List<Path> mounted(Path path) throws IOException {
+        var paths = new ArrayList<Path>();
+        var ours = Mount.of(Path.of("/proc/self/mountinfo"));
+        for (var theirs : Mount.of(proc("mountinfo"))) {
+            if (path.startsWith(theirs.point())) {
+                var inFileSystem = theirs.source().resolve(theirs.point().relativize(path));
+                ours.stream()
+                        .filter(mount ->
+                                mount.device().equals(theirs.device())
+                                        && inFileSystem.startsWith(mount.source()))
+                        .map(mount ->
+                                mount.point().resolve(mount.source().relativize(inFileSystem)))
+                        // The container runtime's view of a container disappears with the
+                        // container.
+                        .filter(found -> found.equals(path) || theirs.point().getNameCount() > 0)
+                        .forEach(paths::add);
+            }
+        }
+        return paths;
+    }
+
+    /// A line of `mountinfo`; see proc_pid_mountinfo(5).
+    ///
+    /// @param source the mounted directory, as a path within its file system
+    private record Mount(String device, Path source, Path point) {
+        static List<Mount> of(Path file) throws IOException {
+            if (!Files.exists(file)) {
+                return List.of();
+            }
+            return new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
+                    .lines()
+                    .map(line -> line.split(" ", -1))
+                    .map(fields -> new Mount(fields[2], path(fields[3]), path(fields[4])))
+                    .toList();
+        }
+
+        private static Path path(String escaped) {
+            return Path.of(escaped.replace("\\040", " "));
+        }
+    }
+}

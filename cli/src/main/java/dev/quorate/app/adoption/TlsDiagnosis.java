@@ -1,0 +1,200 @@
+package dev.quorate.app.adoption;
+
+import static dev.quorate.app.adoption.AdoptionErrors.badInput;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.certs.HandshakeProbe;
+import dev.quorate.certs.HandshakeResult;
+import dev.quorate.certs.Tls;
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.grpc.ClientCredentials;
+import dev.quorate.manager.etcd.grpc.GrpcEtcd;
+import dev.quorate.manager.spec.ExternalSpec;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Optional;
+
+/// Checks the credential files, and finds out why a connection failed. gRPC reports most TLS
+/// problems only as a closed connection.
+final class TlsDiagnosis {
+    private final ExternalSpec spec;
+    private final Instant now;
+    private final HandshakeProbe probe;
+    private final Optional<X509Certificate> client;
+
+    private TlsDiagnosis(ExternalSpec spec, Instant now) throws IOException {
+        this.spec = spec;
+        this.now = now;
+        var trusted =
+                spec.caFile().isPresent()
+                        ? Tls.certificates(spec.caFile().get())
+                        : Tls.machineCas();
+        if (spec.client().isPresent()) {
+            var files = spec.client().get();
+            Tls.checkMatch(files.certFile(), files.keyFile());
+            client = Optional.of(Tls.certificates(files.certFile()).getFirst());
+            probe = HandshakeProbe.as(files.certFile(), files.keyFile(), trusted);
+        } else {
+            client = Optional.empty();
+            probe = HandshakeProbe.anonymous(trusted);
+        }
+    }
+
+    /// @throws OperatorException if a file cannot be used
+    static TlsDiagnosis checkFiles(ExternalSpec spec, Instant now) {
+        spec.caFile().ifPresent(file -> requireReadable("the CA file", file));
+        spec.client()
+                .ifPresent(files -> requireReadable("the client certificate", files.certFile()));
+        spec.client().ifPresent(files -> requireReadable("the key file", files.keyFile()));
+        spec.login().ifPresent(login -> requireReadable("the password file", login.passwordFile()));
+        TlsDiagnosis diagnosis;
+        try {
+            diagnosis = new TlsDiagnosis(spec, now);
+        } catch (OperatorException e) {
+            throw badInput(e.code(), e.problem(), e.remedy());
+        } catch (IOException e) {
+            throw badInput(
+                    ErrorCode.CREDENTIALS_UNREADABLE,
+                    "cannot read the TLS files: " + e.getMessage(),
+                    "run the same command again");
+        }
+        if (diagnosis.client.isPresent()) {
+            diagnosis.requireValid(
+                    "the client certificate " + spec.client().orElseThrow().certFile(),
+                    diagnosis.client.get());
+        }
+        return diagnosis;
+    }
+
+    private static void requireReadable(String what, Path file) {
+        try {
+            // A pipe would work once, but the file is read again later.
+            if (!Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()) {
+                throw new IOException("not a regular file");
+            }
+            Files.newInputStream(file).close();
+        } catch (IOException e) {
+            throw AdoptionErrors.unreadable(what, file, e);
+        }
+    }
+
+    /// Returns the common name of the client certificate, which etcd can use as the user name.
+    Optional<String> commonName() {
+        return client.flatMap(Tls::commonName);
+    }
+
+    /// Returns normally if TLS is not the cause of a failed call.
+    ///
+    /// @param error the message of the failed call
+    /// @throws OperatorException that names the cause
+    void diagnose(URI url, String error) throws InterruptedException {
+        var endpoint = Endpoint.of(url);
+        var result = probe.probe(endpoint.address(), endpoint.port(), ConnectionCheck.DEADLINE);
+        if (!spec.usesTls()) {
+            if (result.served().isPresent()) {
+                throw badInput(
+                        ErrorCode.ENDPOINT_SCHEME,
+                        "%s expects TLS, but the endpoint uses http://: %s"
+                                .formatted(endpoint, error),
+                        "use --endpoints https://%s with --cacert, and with --cert and --key if etcd requires them"
+                                .formatted(endpoint));
+            }
+            return;
+        }
+        switch (result) {
+            case HandshakeResult.Untrusted(var served, var reason) ->
+                    throw untrusted(endpoint, served, reason);
+            case HandshakeResult.Rejected(var _, var reason) -> throw rejected(endpoint, reason);
+            case HandshakeResult.NoTls _, HandshakeResult.Broken _ -> {
+                if (servesPlainHttp(endpoint)) {
+                    throw badInput(
+                            ErrorCode.ENDPOINT_SCHEME,
+                            "%s does not use TLS, but the endpoint uses https://: %s"
+                                    .formatted(endpoint, error),
+                            "use --endpoints http://" + endpoint);
+                }
+            }
+            case HandshakeResult.Completed _,
+                    HandshakeResult.Refused _,
+                    HandshakeResult.Unreachable _,
+                    HandshakeResult.TimedOut _ -> {}
+        }
+    }
+
+    /// Asks without credentials, so that the password is not sent unencrypted.
+    private static boolean servesPlainHttp(Endpoint endpoint) throws InterruptedException {
+        var plain =
+                new ClientCredentials(false, Optional.empty(), Optional.empty(), Optional.empty());
+        try (var etcd = new GrpcEtcd(plain)) {
+            etcd.members(endpoint, false, ConnectionCheck.DEADLINE);
+            return true;
+        } catch (EtcdException e) {
+            return e.kind() == EtcdException.Kind.DENIED;
+        }
+    }
+
+    private OperatorException untrusted(Endpoint endpoint, X509Certificate served, String reason) {
+        var subject = "the server certificate of " + endpoint;
+        requireValid(subject, served);
+        // The JDK checks the name only after it has accepted the chain.
+        if (reason.startsWith("No subject alternative") || reason.startsWith("No name matching")) {
+            return badInput(
+                    ErrorCode.SERVER_CERT_NAME,
+                    "%s is not valid for %s, only for %s: %s"
+                            .formatted(subject, endpoint.address(), Tls.hosts(served), reason),
+                    "use a name or address from the certificate in --endpoints");
+        }
+        return badInput(
+                ErrorCode.SERVER_CERT_UNTRUSTED,
+                "%s is not signed by %s (its issuer is %s): %s"
+                        .formatted(
+                                subject,
+                                spec.caFile()
+                                        .map(file -> "a CA in " + file)
+                                        .orElse("a CA that this machine trusts"),
+                                served.getIssuerX500Principal(),
+                                reason),
+                "pass etcd's CA with --cacert  # with kubeadm: /etc/kubernetes/pki/etcd/ca.crt");
+    }
+
+    private OperatorException rejected(Endpoint endpoint, String reason) {
+        if (client.isEmpty()) {
+            return badInput(
+                    ErrorCode.CLIENT_CERT_REQUIRED,
+                    "%s requires a client certificate: %s".formatted(endpoint, reason),
+                    "add --cert FILE --key FILE");
+        }
+        return badInput(
+                ErrorCode.CLIENT_CERT_REJECTED,
+                "%s rejected the client certificate %s (its issuer is %s): %s"
+                        .formatted(
+                                endpoint,
+                                spec.client().orElseThrow().certFile(),
+                                client.get().getIssuerX500Principal(),
+                                reason),
+                "use a certificate for client authentication from the CA in etcd's"
+                        + " --trusted-ca-file");
+    }
+
+    private void requireValid(String subject, X509Certificate certificate) {
+        var start = certificate.getNotBefore().toInstant();
+        var end = certificate.getNotAfter().toInstant();
+        if (now.isAfter(end) || now.isBefore(start)) {
+            throw badInput(
+                    ErrorCode.CERT_EXPIRED,
+                    now.isAfter(end)
+                            ? "%s expired at %s".formatted(subject, Text.time(end))
+                            : "%s is not valid before %s".formatted(subject, Text.time(start)),
+                    "check this machine's clock; if it is correct, renew the certificate");
+        }
+    }
+}

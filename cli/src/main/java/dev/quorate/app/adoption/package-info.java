@@ -1,0 +1,5 @@
+/// Application services that discover, check and adopt external clusters.
+@NullMarked
+package dev.quorate.app.adoption;
+
+import org.jspecify.annotations.NullMarked;
